@@ -44,6 +44,7 @@ type Incident struct {
 	Owner            string                 `protobuf:"bytes,18,opt,name=owner,proto3" json:"owner,omitempty"`                                                    // who sees to it; empty = nobody has said so
 	Note             string                 `protobuf:"bytes,19,opt,name=note,proto3" json:"note,omitempty"`                                                      // of the owner
 	TakenMs          int64                  `protobuf:"varint,20,opt,name=taken_ms,json=takenMs,proto3" json:"taken_ms,omitempty"`
+	Steps            []*NextStep            `protobuf:"bytes,21,rep,name=steps,proto3" json:"steps,omitempty"` // the first is command, for programs
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -218,6 +219,13 @@ func (x *Incident) GetTakenMs() int64 {
 	return 0
 }
 
+func (x *Incident) GetSteps() []*NextStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
 type ListIncidentsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Site          string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
@@ -288,12 +296,13 @@ func (x *ListIncidentsRequest) GetFree() bool {
 
 // ListIncidentsResponse has the worst first.
 type ListIncidentsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Incidents     []*Incident            `protobuf:"bytes,1,rep,name=incidents,proto3" json:"incidents,omitempty"`
-	Currency      string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
-	MarketMs      int64                  `protobuf:"varint,3,opt,name=market_ms,json=marketMs,proto3" json:"market_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Incidents        []*Incident            `protobuf:"bytes,1,rep,name=incidents,proto3" json:"incidents,omitempty"`
+	Currency         string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	MarketMs         int64                  `protobuf:"varint,3,opt,name=market_ms,json=marketMs,proto3" json:"market_ms,omitempty"`
+	CostMicroPerHour int64                  `protobuf:"varint,4,opt,name=cost_micro_per_hour,json=costMicroPerHour,proto3" json:"cost_micro_per_hour,omitempty"` // of all these incidents whose cost is known
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ListIncidentsResponse) Reset() {
@@ -343,6 +352,13 @@ func (x *ListIncidentsResponse) GetCurrency() string {
 func (x *ListIncidentsResponse) GetMarketMs() int64 {
 	if x != nil {
 		return x.MarketMs
+	}
+	return 0
+}
+
+func (x *ListIncidentsResponse) GetCostMicroPerHour() int64 {
+	if x != nil {
+		return x.CostMicroPerHour
 	}
 	return 0
 }
@@ -500,7 +516,7 @@ type Caller struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Roles         []string               `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
-	May           []string               `protobuf:"bytes,3,rep,name=may,proto3" json:"may,omitempty"`          // methods of Operator that it may call, by name
+	May           []string               `protobuf:"bytes,3,rep,name=may,proto3" json:"may,omitempty"`          // methods of Operator and Cluster that it may call, by name
 	Login         bool                   `protobuf:"varint,4,opt,name=login,proto3" json:"login,omitempty"`     // it has logged in, and may log out
 	Sites         []string               `protobuf:"bytes,5,rep,name=sites,proto3" json:"sites,omitempty"`      // that it operates, where it does not operate all of them
 	Tenants       []string               `protobuf:"bytes,33,rep,name=tenants,proto3" json:"tenants,omitempty"` // that it may submit jobs for
@@ -584,7 +600,7 @@ var File_sluice_v1_incident_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_incident_proto_rawDesc = "" +
 	"\n" +
-	"\x18sluice/v1/incident.proto\x12\tsluice.v1\"\xe3\x03\n" +
+	"\x18sluice/v1/incident.proto\x12\tsluice.v1\x1a\x14sluice/v1/step.proto\"\x8e\x04\n" +
 	"\bIncident\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1a\n" +
@@ -606,16 +622,18 @@ const file_sluice_v1_incident_proto_rawDesc = "" +
 	"\acommand\x18\x11 \x01(\tR\acommand\x12\x14\n" +
 	"\x05owner\x18\x12 \x01(\tR\x05owner\x12\x12\n" +
 	"\x04note\x18\x13 \x01(\tR\x04note\x12\x19\n" +
-	"\btaken_ms\x18\x14 \x01(\x03R\atakenMs\"f\n" +
+	"\btaken_ms\x18\x14 \x01(\x03R\atakenMs\x12)\n" +
+	"\x05steps\x18\x15 \x03(\v2\x13.sluice.v1.NextStepR\x05steps\"f\n" +
 	"\x14ListIncidentsRequest\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
 	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x12\n" +
-	"\x04free\x18\x04 \x01(\bR\x04free\"\x83\x01\n" +
+	"\x04free\x18\x04 \x01(\bR\x04free\"\xb2\x01\n" +
 	"\x15ListIncidentsResponse\x121\n" +
 	"\tincidents\x18\x01 \x03(\v2\x13.sluice.v1.IncidentR\tincidents\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1b\n" +
-	"\tmarket_ms\x18\x03 \x01(\x03R\bmarketMs\"Z\n" +
+	"\tmarket_ms\x18\x03 \x01(\x03R\bmarketMs\x12-\n" +
+	"\x13cost_micro_per_hour\x18\x04 \x01(\x03R\x10costMicroPerHour\"Z\n" +
 	"\x13TakeIncidentRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x12\n" +
 	"\x04note\x18\x02 \x01(\tR\x04note\x12\x1d\n" +
@@ -655,14 +673,16 @@ var file_sluice_v1_incident_proto_goTypes = []any{
 	(*DropIncidentRequest)(nil),   // 4: sluice.v1.DropIncidentRequest
 	(*GetCallerRequest)(nil),      // 5: sluice.v1.GetCallerRequest
 	(*Caller)(nil),                // 6: sluice.v1.Caller
+	(*NextStep)(nil),              // 7: sluice.v1.NextStep
 }
 var file_sluice_v1_incident_proto_depIdxs = []int32{
-	0, // 0: sluice.v1.ListIncidentsResponse.incidents:type_name -> sluice.v1.Incident
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	7, // 0: sluice.v1.Incident.steps:type_name -> sluice.v1.NextStep
+	0, // 1: sluice.v1.ListIncidentsResponse.incidents:type_name -> sluice.v1.Incident
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_incident_proto_init() }
@@ -670,6 +690,7 @@ func file_sluice_v1_incident_proto_init() {
 	if File_sluice_v1_incident_proto != nil {
 		return
 	}
+	file_sluice_v1_step_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

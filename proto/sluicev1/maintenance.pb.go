@@ -524,6 +524,67 @@ func (x *NodeMaintenance) GetUpdate() bool {
 	return false
 }
 
+// DrainGroup holds the drained nodes that share a state and a reason.
+type DrainGroup struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Nodes         string                 `protobuf:"bytes,1,opt,name=nodes,proto3" json:"nodes,omitempty"` // such as n[01-04]
+	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // as in NodeMaintenance
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DrainGroup) Reset() {
+	*x = DrainGroup{}
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DrainGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DrainGroup) ProtoMessage() {}
+
+func (x *DrainGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DrainGroup.ProtoReflect.Descriptor instead.
+func (*DrainGroup) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *DrainGroup) GetNodes() string {
+	if x != nil {
+		return x.Nodes
+	}
+	return ""
+}
+
+func (x *DrainGroup) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *DrainGroup) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // ServiceReport is a node's account of the maintenance that its plan orders.
 type ServiceReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -536,7 +597,7 @@ type ServiceReport struct {
 
 func (x *ServiceReport) Reset() {
 	*x = ServiceReport{}
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[7]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -548,7 +609,7 @@ func (x *ServiceReport) String() string {
 func (*ServiceReport) ProtoMessage() {}
 
 func (x *ServiceReport) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[7]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -561,7 +622,7 @@ func (x *ServiceReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceReport.ProtoReflect.Descriptor instead.
 func (*ServiceReport) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ServiceReport) GetOrder() uint64 {
@@ -611,7 +672,7 @@ type Vitals struct {
 
 func (x *Vitals) Reset() {
 	*x = Vitals{}
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[8]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -623,7 +684,7 @@ func (x *Vitals) String() string {
 func (*Vitals) ProtoMessage() {}
 
 func (x *Vitals) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[8]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -636,7 +697,7 @@ func (x *Vitals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vitals.ProtoReflect.Descriptor instead.
 func (*Vitals) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Vitals) GetCoreMhz() int64 {
@@ -807,7 +868,12 @@ const file_sluice_v1_maintenance_proto_rawDesc = "" +
 	"\areturns\x18\t \x01(\bR\areturns\x12\x16\n" +
 	"\x06reboot\x18\n" +
 	" \x01(\bR\x06reboot\x12\x16\n" +
-	"\x06update\x18\v \x01(\bR\x06update\"M\n" +
+	"\x06update\x18\v \x01(\bR\x06update\"P\n" +
+	"\n" +
+	"DrainGroup\x12\x14\n" +
+	"\x05nodes\x18\x01 \x01(\tR\x05nodes\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"M\n" +
 	"\rServiceReport\x12\x14\n" +
 	"\x05order\x18\x01 \x01(\x04R\x05order\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12\x12\n" +
@@ -847,7 +913,7 @@ func file_sluice_v1_maintenance_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_maintenance_proto_rawDescData
 }
 
-var file_sluice_v1_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_sluice_v1_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_sluice_v1_maintenance_proto_goTypes = []any{
 	(*DrainNodesRequest)(nil),     // 0: sluice.v1.DrainNodesRequest
 	(*DrainNodesResponse)(nil),    // 1: sluice.v1.DrainNodesResponse
@@ -856,8 +922,9 @@ var file_sluice_v1_maintenance_proto_goTypes = []any{
 	(*ForgetDevicesRequest)(nil),  // 4: sluice.v1.ForgetDevicesRequest
 	(*ForgetDevicesResponse)(nil), // 5: sluice.v1.ForgetDevicesResponse
 	(*NodeMaintenance)(nil),       // 6: sluice.v1.NodeMaintenance
-	(*ServiceReport)(nil),         // 7: sluice.v1.ServiceReport
-	(*Vitals)(nil),                // 8: sluice.v1.Vitals
+	(*DrainGroup)(nil),            // 7: sluice.v1.DrainGroup
+	(*ServiceReport)(nil),         // 8: sluice.v1.ServiceReport
+	(*Vitals)(nil),                // 9: sluice.v1.Vitals
 }
 var file_sluice_v1_maintenance_proto_depIdxs = []int32{
 	6, // 0: sluice.v1.DrainNodesResponse.nodes:type_name -> sluice.v1.NodeMaintenance
@@ -880,7 +947,7 @@ func file_sluice_v1_maintenance_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_maintenance_proto_rawDesc), len(file_sluice_v1_maintenance_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

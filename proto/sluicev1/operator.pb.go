@@ -227,7 +227,8 @@ type Status struct {
 	Hashprices []*CoinHashprice `protobuf:"bytes,60,rep,name=hashprices,proto3" json:"hashprices,omitempty"`
 	// gain_micro_per_hour is what the plan nets above the hall without Sluice, whose ASICs mine while
 	// it pays and whose GPUs run jobs or idle. It is unset until every server is upgraded.
-	GainMicroPerHour *int64 `protobuf:"varint,70,opt,name=gain_micro_per_hour,json=gainMicroPerHour,proto3,oneof" json:"gain_micro_per_hour,omitempty"`
+	GainMicroPerHour *int64        `protobuf:"varint,70,opt,name=gain_micro_per_hour,json=gainMicroPerHour,proto3,oneof" json:"gain_micro_per_hour,omitempty"`
+	Drains           []*DrainGroup `protobuf:"bytes,100,rep,name=drains,proto3" json:"drains,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -484,6 +485,13 @@ func (x *Status) GetGainMicroPerHour() int64 {
 		return *x.GainMicroPerHour
 	}
 	return 0
+}
+
+func (x *Status) GetDrains() []*DrainGroup {
+	if x != nil {
+		return x.Drains
+	}
+	return nil
 }
 
 // Budget is what the jobs of a tenant may pay in a calendar month, in micro-units.
@@ -6257,6 +6265,7 @@ type GpuExplanation struct {
 	EnergyAssumed               bool                   `protobuf:"varint,21,opt,name=energy_assumed,json=energyAssumed,proto3" json:"energy_assumed,omitempty"` // the energy price is not known: see SiteStatus
 	Quotes                      []*Quote               `protobuf:"bytes,22,rep,name=quotes,proto3" json:"quotes,omitempty"`                                     // that were converted from another currency
 	Hashprices                  []*CoinHashprice       `protobuf:"bytes,60,rep,name=hashprices,proto3" json:"hashprices,omitempty"`                             // of the coins that the device can mine
+	Steps                       []*NextStep            `protobuf:"bytes,70,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields               protoimpl.UnknownFields
 	sizeCache                   protoimpl.SizeCache
 }
@@ -6399,6 +6408,13 @@ func (x *GpuExplanation) GetQuotes() []*Quote {
 func (x *GpuExplanation) GetHashprices() []*CoinHashprice {
 	if x != nil {
 		return x.Hashprices
+	}
+	return nil
+}
+
+func (x *GpuExplanation) GetSteps() []*NextStep {
+	if x != nil {
+		return x.Steps
 	}
 	return nil
 }
@@ -6683,6 +6699,8 @@ type JobExplanation struct {
 	BidUnknown    bool                   `protobuf:"varint,31,opt,name=bid_unknown,json=bidUnknown,proto3" json:"bid_unknown,omitempty"`        // bids were not tried, or not all: break_even_bid is an estimate, or -1
 	Ways          []string               `protobuf:"bytes,7,rep,name=ways,proto3" json:"ways,omitempty"`                                        // sentences with the command to type
 	Targets       []*TargetStake         `protobuf:"bytes,30,rep,name=targets,proto3" json:"targets,omitempty"`                                 // because of which it runs or waits, and what they cost there
+	Steps         []*NextStep            `protobuf:"bytes,40,rep,name=steps,proto3" json:"steps,omitempty"`                                     // ways, for programs
+	Actions       []*NextStep            `protobuf:"bytes,41,rep,name=actions,proto3" json:"actions,omitempty"`                                 // all that the job's present state permits
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6776,6 +6794,20 @@ func (x *JobExplanation) GetWays() []string {
 func (x *JobExplanation) GetTargets() []*TargetStake {
 	if x != nil {
 		return x.Targets
+	}
+	return nil
+}
+
+func (x *JobExplanation) GetSteps() []*NextStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+func (x *JobExplanation) GetActions() []*NextStep {
+	if x != nil {
+		return x.Actions
 	}
 	return nil
 }
@@ -10944,7 +10976,7 @@ var File_sluice_v1_operator_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
-	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x16sluice/v1/legacy.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x17sluice/v1/service.proto\x1a\x16sluice/v1/tenant.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
+	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x16sluice/v1/legacy.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x17sluice/v1/service.proto\x1a\x14sluice/v1/step.proto\x1a\x16sluice/v1/tenant.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
 	"\x06Reason\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12+\n" +
@@ -10954,7 +10986,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
 	"\x04unit\x18\x04 \x01(\tR\x04unit\"\x12\n" +
-	"\x10GetStatusRequest\"\xaa\n" +
+	"\x10GetStatusRequest\"\xd9\n" +
 	"\n" +
 	"\x06Status\x12+\n" +
 	"\aservers\x18\x01 \x03(\v2\x11.sluice.v1.ServerR\aservers\x12\x16\n" +
@@ -10994,7 +11026,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
 	"hashprices\x18< \x03(\v2\x18.sluice.v1.CoinHashpriceR\n" +
 	"hashprices\x122\n" +
-	"\x13gain_micro_per_hour\x18F \x01(\x03H\x00R\x10gainMicroPerHour\x88\x01\x01B\x16\n" +
+	"\x13gain_micro_per_hour\x18F \x01(\x03H\x00R\x10gainMicroPerHour\x88\x01\x01\x12-\n" +
+	"\x06drains\x18d \x03(\v2\x15.sluice.v1.DrainGroupR\x06drainsB\x16\n" +
 	"\x14_gain_micro_per_hour\"\x87\x01\n" +
 	"\x06Budget\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x16\n" +
@@ -11573,7 +11606,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x03end\x18\x03 \x01(\bR\x03end\x12\x12\n" +
 	"\x04node\x18n \x01(\tR\x04node\"#\n" +
 	"\x11ExplainGpuRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xd0\x05\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xfb\x05\n" +
 	"\x0eGpuExplanation\x12 \n" +
 	"\x03gpu\x18\x01 \x01(\v2\x0e.sluice.v1.GpuR\x03gpu\x12*\n" +
 	"\x04plan\x18\x02 \x01(\v2\x16.sluice.v1.PlanSummaryR\x04plan\x12\x1a\n" +
@@ -11595,7 +11628,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x06quotes\x18\x16 \x03(\v2\x10.sluice.v1.QuoteR\x06quotes\x128\n" +
 	"\n" +
 	"hashprices\x18< \x03(\v2\x18.sluice.v1.CoinHashpriceR\n" +
-	"hashprices\"\xef\x02\n" +
+	"hashprices\x12)\n" +
+	"\x05steps\x18F \x03(\v2\x13.sluice.v1.NextStepR\x05steps\"\xef\x02\n" +
 	"\tBreakdown\x12\x14\n" +
 	"\x05gross\x18\x01 \x01(\x03R\x05gross\x12\x12\n" +
 	"\x04risk\x18\x02 \x01(\x03R\x04risk\x12\x16\n" +
@@ -11622,7 +11656,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\fwould_win_at\x18\a \x01(\tR\n" +
 	"wouldWinAt\"#\n" +
 	"\x11ExplainJobRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xce\x02\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xa8\x03\n" +
 	"\x0eJobExplanation\x12 \n" +
 	"\x03job\x18\x01 \x01(\v2\x0e.sluice.v1.JobR\x03job\x12*\n" +
 	"\x04plan\x18\x02 \x01(\v2\x16.sluice.v1.PlanSummaryR\x04plan\x12\x1a\n" +
@@ -11633,7 +11667,9 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\vbid_unknown\x18\x1f \x01(\bR\n" +
 	"bidUnknown\x12\x12\n" +
 	"\x04ways\x18\a \x03(\tR\x04ways\x120\n" +
-	"\atargets\x18\x1e \x03(\v2\x16.sluice.v1.TargetStakeR\atargets\"d\n" +
+	"\atargets\x18\x1e \x03(\v2\x16.sluice.v1.TargetStakeR\atargets\x12)\n" +
+	"\x05steps\x18( \x03(\v2\x13.sluice.v1.NextStepR\x05steps\x12-\n" +
+	"\aactions\x18) \x03(\v2\x13.sluice.v1.NextStepR\aactions\"d\n" +
 	"\x13ListPoliciesRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12%\n" +
@@ -12016,7 +12052,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rDocumentEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04what\x18\x03 \x01(\tR\x04what2\x85+\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what2\xd6+\n" +
 	"\bOperator\x12;\n" +
 	"\tGetStatus\x12\x1b.sluice.v1.GetStatusRequest\x1a\x11.sluice.v1.Status\x12F\n" +
 	"\tListNodes\x12\x1b.sluice.v1.ListNodesRequest\x1a\x1c.sluice.v1.ListNodesResponse\x12C\n" +
@@ -12038,6 +12074,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\fReadJobFiles\x12\x1e.sluice.v1.ReadJobFilesRequest\x1a\x1f.sluice.v1.ReadJobFilesResponse0\x01\x12<\n" +
 	"\rWriteJobFiles\x12\x10.sluice.v1.Visit\x1a\x15.sluice.v1.VisitReply(\x010\x01\x12O\n" +
 	"\fApplyService\x12\x1e.sluice.v1.ApplyServiceRequest\x1a\x1f.sluice.v1.ApplyServiceResponse\x12O\n" +
+	"\fScaleService\x12\x1e.sluice.v1.ScaleServiceRequest\x1a\x1f.sluice.v1.ApplyServiceResponse\x12O\n" +
 	"\fListServices\x12\x1e.sluice.v1.ListServicesRequest\x1a\x1f.sluice.v1.ListServicesResponse\x12>\n" +
 	"\n" +
 	"GetService\x12\x1c.sluice.v1.GetServiceRequest\x1a\x12.sluice.v1.Service\x12D\n" +
@@ -12244,104 +12281,107 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	nil,                             // 117: sluice.v1.ListJobsResponse.TenantsEntry
 	nil,                             // 118: sluice.v1.UpdateJobRequest.EnvEntry
 	(*Condition)(nil),               // 119: sluice.v1.Condition
-	(*EnergyQuota)(nil),             // 120: sluice.v1.EnergyQuota
-	(*Floor)(nil),                   // 121: sluice.v1.Floor
-	(*NodeMaintenance)(nil),         // 122: sluice.v1.NodeMaintenance
-	(*Isolation)(nil),               // 123: sluice.v1.Isolation
-	(*Benchmark)(nil),               // 124: sluice.v1.Benchmark
-	(*Card)(nil),                    // 125: sluice.v1.Card
-	(*Usage)(nil),                   // 126: sluice.v1.Usage
-	(*DayCost)(nil),                 // 127: sluice.v1.DayCost
-	(*CoinAmount)(nil),              // 128: sluice.v1.CoinAmount
-	(*TendDevicesRequest)(nil),      // 129: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),        // 130: sluice.v1.SignalJobRequest
-	(*Visit)(nil),                   // 131: sluice.v1.Visit
-	(*ReadJobFilesRequest)(nil),     // 132: sluice.v1.ReadJobFilesRequest
-	(*ApplyServiceRequest)(nil),     // 133: sluice.v1.ApplyServiceRequest
-	(*ListServicesRequest)(nil),     // 134: sluice.v1.ListServicesRequest
-	(*GetServiceRequest)(nil),       // 135: sluice.v1.GetServiceRequest
-	(*DeleteServiceRequest)(nil),    // 136: sluice.v1.DeleteServiceRequest
-	(*ListEndpointsRequest)(nil),    // 137: sluice.v1.ListEndpointsRequest
-	(*GetObligationsRequest)(nil),   // 138: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),  // 139: sluice.v1.ComparePoliciesRequest
-	(*GetPlanAheadRequest)(nil),     // 140: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),         // 141: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),        // 142: sluice.v1.PriceRentRequest
-	(*GetBooksRequest)(nil),         // 143: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),       // 144: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),       // 145: sluice.v1.CloseMonthRequest
-	(*ImportPaymentsRequest)(nil),   // 146: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),     // 147: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),      // 148: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),       // 149: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),          // 150: sluice.v1.RepriceRequest
-	(*GetBridgeRequest)(nil),        // 151: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),   // 152: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),      // 153: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),       // 154: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),      // 155: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),        // 156: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),      // 157: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),     // 158: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),    // 159: sluice.v1.RotateSecretsRequest
-	(*RemoveTenantRequest)(nil),     // 160: sluice.v1.RemoveTenantRequest
-	(*ListIncidentsRequest)(nil),    // 161: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),     // 162: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),     // 163: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),        // 164: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),     // 165: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),      // 166: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),        // 167: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),         // 168: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),      // 169: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),       // 170: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),      // 171: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),         // 172: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),        // 173: sluice.v1.GetCallerRequest
-	(*ListLegacyRequest)(nil),       // 174: sluice.v1.ListLegacyRequest
-	(*TendDevicesResponse)(nil),     // 175: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),       // 176: sluice.v1.SignalJobResponse
-	(*VisitReply)(nil),              // 177: sluice.v1.VisitReply
-	(*ReadJobFilesResponse)(nil),    // 178: sluice.v1.ReadJobFilesResponse
-	(*ApplyServiceResponse)(nil),    // 179: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),    // 180: sluice.v1.ListServicesResponse
-	(*Service)(nil),                 // 181: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),   // 182: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),             // 183: sluice.v1.Obligations
-	(*PolicyComparison)(nil),        // 184: sluice.v1.PolicyComparison
-	(*PlanAhead)(nil),               // 185: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                // 186: sluice.v1.JobPrice
-	(*RentPrices)(nil),              // 187: sluice.v1.RentPrices
-	(*Books)(nil),                   // 188: sluice.v1.Books
-	(*ListMonthsResponse)(nil),      // 189: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                   // 190: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),  // 191: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),    // 192: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),     // 193: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),           // 194: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),         // 195: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                  // 196: sluice.v1.Bridge
-	(*TenantCosts)(nil),             // 197: sluice.v1.TenantCosts
-	(*BooksFile)(nil),               // 198: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),      // 199: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),     // 200: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                  // 201: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),     // 202: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),   // 203: sluice.v1.RotateSecretsResponse
-	(*TenantRemoval)(nil),           // 204: sluice.v1.TenantRemoval
-	(*ListIncidentsResponse)(nil),   // 205: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                // 206: sluice.v1.Incident
-	(*ListAuditResponse)(nil),       // 207: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),               // 208: sluice.v1.AuditHead
-	(*AuditVerification)(nil),       // 209: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),       // 210: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                   // 211: sluice.v1.Proof
-	(*Quarters)(nil),                // 212: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),      // 213: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),     // 214: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),        // 215: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                  // 216: sluice.v1.Caller
-	(*ListLegacyResponse)(nil),      // 217: sluice.v1.ListLegacyResponse
+	(*DrainGroup)(nil),              // 120: sluice.v1.DrainGroup
+	(*EnergyQuota)(nil),             // 121: sluice.v1.EnergyQuota
+	(*Floor)(nil),                   // 122: sluice.v1.Floor
+	(*NodeMaintenance)(nil),         // 123: sluice.v1.NodeMaintenance
+	(*Isolation)(nil),               // 124: sluice.v1.Isolation
+	(*Benchmark)(nil),               // 125: sluice.v1.Benchmark
+	(*Card)(nil),                    // 126: sluice.v1.Card
+	(*Usage)(nil),                   // 127: sluice.v1.Usage
+	(*NextStep)(nil),                // 128: sluice.v1.NextStep
+	(*DayCost)(nil),                 // 129: sluice.v1.DayCost
+	(*CoinAmount)(nil),              // 130: sluice.v1.CoinAmount
+	(*TendDevicesRequest)(nil),      // 131: sluice.v1.TendDevicesRequest
+	(*SignalJobRequest)(nil),        // 132: sluice.v1.SignalJobRequest
+	(*Visit)(nil),                   // 133: sluice.v1.Visit
+	(*ReadJobFilesRequest)(nil),     // 134: sluice.v1.ReadJobFilesRequest
+	(*ApplyServiceRequest)(nil),     // 135: sluice.v1.ApplyServiceRequest
+	(*ScaleServiceRequest)(nil),     // 136: sluice.v1.ScaleServiceRequest
+	(*ListServicesRequest)(nil),     // 137: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),       // 138: sluice.v1.GetServiceRequest
+	(*DeleteServiceRequest)(nil),    // 139: sluice.v1.DeleteServiceRequest
+	(*ListEndpointsRequest)(nil),    // 140: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),   // 141: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),  // 142: sluice.v1.ComparePoliciesRequest
+	(*GetPlanAheadRequest)(nil),     // 143: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),         // 144: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),        // 145: sluice.v1.PriceRentRequest
+	(*GetBooksRequest)(nil),         // 146: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),       // 147: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),       // 148: sluice.v1.CloseMonthRequest
+	(*ImportPaymentsRequest)(nil),   // 149: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),     // 150: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),      // 151: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),       // 152: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),          // 153: sluice.v1.RepriceRequest
+	(*GetBridgeRequest)(nil),        // 154: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),   // 155: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),      // 156: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),       // 157: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),      // 158: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),        // 159: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),      // 160: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),     // 161: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),    // 162: sluice.v1.RotateSecretsRequest
+	(*RemoveTenantRequest)(nil),     // 163: sluice.v1.RemoveTenantRequest
+	(*ListIncidentsRequest)(nil),    // 164: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),     // 165: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),     // 166: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),        // 167: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),     // 168: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),      // 169: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),        // 170: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),         // 171: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),      // 172: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),       // 173: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),      // 174: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),         // 175: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),        // 176: sluice.v1.GetCallerRequest
+	(*ListLegacyRequest)(nil),       // 177: sluice.v1.ListLegacyRequest
+	(*TendDevicesResponse)(nil),     // 178: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),       // 179: sluice.v1.SignalJobResponse
+	(*VisitReply)(nil),              // 180: sluice.v1.VisitReply
+	(*ReadJobFilesResponse)(nil),    // 181: sluice.v1.ReadJobFilesResponse
+	(*ApplyServiceResponse)(nil),    // 182: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),    // 183: sluice.v1.ListServicesResponse
+	(*Service)(nil),                 // 184: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),   // 185: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),             // 186: sluice.v1.Obligations
+	(*PolicyComparison)(nil),        // 187: sluice.v1.PolicyComparison
+	(*PlanAhead)(nil),               // 188: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                // 189: sluice.v1.JobPrice
+	(*RentPrices)(nil),              // 190: sluice.v1.RentPrices
+	(*Books)(nil),                   // 191: sluice.v1.Books
+	(*ListMonthsResponse)(nil),      // 192: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                   // 193: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),  // 194: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),    // 195: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),     // 196: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),           // 197: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),         // 198: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                  // 199: sluice.v1.Bridge
+	(*TenantCosts)(nil),             // 200: sluice.v1.TenantCosts
+	(*BooksFile)(nil),               // 201: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),      // 202: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),     // 203: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                  // 204: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),     // 205: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),   // 206: sluice.v1.RotateSecretsResponse
+	(*TenantRemoval)(nil),           // 207: sluice.v1.TenantRemoval
+	(*ListIncidentsResponse)(nil),   // 208: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                // 209: sluice.v1.Incident
+	(*ListAuditResponse)(nil),       // 210: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),               // 211: sluice.v1.AuditHead
+	(*AuditVerification)(nil),       // 212: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),       // 213: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                   // 214: sluice.v1.Proof
+	(*Quarters)(nil),                // 215: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),      // 216: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),     // 217: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),        // 218: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                  // 219: sluice.v1.Caller
+	(*ListLegacyResponse)(nil),      // 220: sluice.v1.ListLegacyResponse
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -12360,268 +12400,274 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	4,   // 13: sluice.v1.Status.budgets:type_name -> sluice.v1.Budget
 	17,  // 14: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
 	15,  // 15: sluice.v1.Status.hashprices:type_name -> sluice.v1.CoinHashprice
-	5,   // 16: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
-	5,   // 17: sluice.v1.SiteStatus.demand_charges:type_name -> sluice.v1.HighestDraw
-	6,   // 18: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
-	120, // 19: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
-	121, // 20: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
-	16,  // 21: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
-	20,  // 22: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
-	21,  // 23: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
-	26,  // 24: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
-	26,  // 25: sluice.v1.TargetHistory.months:type_name -> sluice.v1.TargetDay
-	27,  // 26: sluice.v1.TargetDay.misses:type_name -> sluice.v1.TargetMiss
-	21,  // 27: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
-	30,  // 28: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
-	31,  // 29: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
-	34,  // 30: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
-	9,   // 31: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
-	36,  // 32: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
-	122, // 33: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
-	35,  // 34: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
-	123, // 35: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
-	39,  // 36: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
-	1,   // 37: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
-	11,  // 38: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
-	124, // 39: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
-	40,  // 40: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
-	41,  // 41: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
-	125, // 42: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
-	54,  // 43: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
-	54,  // 44: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
-	116, // 45: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
-	117, // 46: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
-	52,  // 47: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
-	118, // 48: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
-	53,  // 49: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
-	0,   // 50: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
-	58,  // 51: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
-	60,  // 52: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
-	56,  // 53: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
-	57,  // 54: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
-	55,  // 55: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
-	59,  // 56: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
-	0,   // 57: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
-	56,  // 58: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
-	57,  // 59: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
-	126, // 60: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
-	39,  // 61: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
-	12,  // 62: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
-	65,  // 63: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
-	66,  // 64: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
-	86,  // 65: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
-	30,  // 66: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
-	14,  // 67: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
-	15,  // 68: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
-	65,  // 69: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
-	0,   // 70: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
-	54,  // 71: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
-	12,  // 72: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
-	0,   // 73: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
-	30,  // 74: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
-	72,  // 75: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
-	71,  // 76: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
-	80,  // 77: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
-	21,  // 78: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
-	31,  // 79: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
-	76,  // 80: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
-	80,  // 81: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
-	81,  // 82: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
-	76,  // 83: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
-	80,  // 84: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
-	82,  // 85: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
-	11,  // 86: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
-	11,  // 87: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
-	21,  // 88: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
-	31,  // 89: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
-	127, // 90: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	127, // 91: sluice.v1.PolicyPlan.week:type_name -> sluice.v1.DayCost
-	127, // 92: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
-	127, // 93: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	85,  // 94: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	87,  // 95: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	86,  // 96: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 97: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	90,  // 98: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	87,  // 99: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	93,  // 100: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	94,  // 101: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	95,  // 102: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	96,  // 103: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	86,  // 104: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	100, // 105: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	101, // 106: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	99,  // 107: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	128, // 108: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	104, // 109: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	105, // 110: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	87,  // 111: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	106, // 112: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	128, // 113: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	113, // 114: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	114, // 115: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	115, // 116: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 117: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	32,  // 118: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	37,  // 119: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	129, // 120: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	42,  // 121: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	44,  // 122: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	46,  // 123: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	47,  // 124: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	48,  // 125: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	49,  // 126: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	50,  // 127: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	51,  // 128: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	61,  // 129: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	130, // 130: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	131, // 131: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	132, // 132: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
-	131, // 133: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
-	133, // 134: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	134, // 135: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	135, // 136: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	136, // 137: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	137, // 138: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	63,  // 139: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	67,  // 140: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	28,  // 141: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 142: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 143: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	69,  // 144: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	73,  // 145: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	138, // 146: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	139, // 147: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	140, // 148: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	141, // 149: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	142, // 150: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	74,  // 151: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	77,  // 152: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	79,  // 153: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	83,  // 154: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	88,  // 155: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	91,  // 156: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	97,  // 157: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	143, // 158: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	144, // 159: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	145, // 160: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	146, // 161: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	147, // 162: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	148, // 163: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	149, // 164: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	150, // 165: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	151, // 166: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	152, // 167: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	153, // 168: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	102, // 169: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	107, // 170: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 171: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	109, // 172: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	154, // 173: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	155, // 174: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	156, // 175: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	157, // 176: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	158, // 177: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	159, // 178: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	160, // 179: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	161, // 180: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	162, // 181: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	163, // 182: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	164, // 183: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	165, // 184: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	166, // 185: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	167, // 186: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	168, // 187: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	169, // 188: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	170, // 189: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	171, // 190: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	172, // 191: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	173, // 192: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	174, // 193: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	111, // 194: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 195: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	33,  // 196: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	38,  // 197: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	175, // 198: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	43,  // 199: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	45,  // 200: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	54,  // 201: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	54,  // 202: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	54,  // 203: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	54,  // 204: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	54,  // 205: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	54,  // 206: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	62,  // 207: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	176, // 208: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	177, // 209: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	178, // 210: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
-	177, // 211: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
-	179, // 212: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	180, // 213: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	181, // 214: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	181, // 215: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	182, // 216: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	64,  // 217: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	68,  // 218: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	29,  // 219: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 220: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 221: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	70,  // 222: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	81,  // 223: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	183, // 224: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	184, // 225: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	185, // 226: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	186, // 227: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	187, // 228: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	75,  // 229: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	78,  // 230: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	75,  // 231: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	84,  // 232: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	89,  // 233: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	92,  // 234: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	98,  // 235: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	188, // 236: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	189, // 237: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	190, // 238: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	191, // 239: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	192, // 240: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	193, // 241: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	194, // 242: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	195, // 243: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	196, // 244: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	197, // 245: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	198, // 246: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	103, // 247: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	108, // 248: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 249: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	110, // 250: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	199, // 251: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	200, // 252: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	201, // 253: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	202, // 254: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	201, // 255: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	203, // 256: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	204, // 257: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	205, // 258: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	206, // 259: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	206, // 260: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	207, // 261: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	208, // 262: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	209, // 263: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	210, // 264: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	211, // 265: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	212, // 266: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	213, // 267: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	214, // 268: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	215, // 269: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	216, // 270: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	217, // 271: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	112, // 272: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	195, // [195:273] is the sub-list for method output_type
-	117, // [117:195] is the sub-list for method input_type
-	117, // [117:117] is the sub-list for extension type_name
-	117, // [117:117] is the sub-list for extension extendee
-	0,   // [0:117] is the sub-list for field type_name
+	120, // 16: sluice.v1.Status.drains:type_name -> sluice.v1.DrainGroup
+	5,   // 17: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
+	5,   // 18: sluice.v1.SiteStatus.demand_charges:type_name -> sluice.v1.HighestDraw
+	6,   // 19: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
+	121, // 20: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
+	122, // 21: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
+	16,  // 22: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
+	20,  // 23: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
+	21,  // 24: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
+	26,  // 25: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
+	26,  // 26: sluice.v1.TargetHistory.months:type_name -> sluice.v1.TargetDay
+	27,  // 27: sluice.v1.TargetDay.misses:type_name -> sluice.v1.TargetMiss
+	21,  // 28: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
+	30,  // 29: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
+	31,  // 30: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
+	34,  // 31: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
+	9,   // 32: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
+	36,  // 33: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
+	123, // 34: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
+	35,  // 35: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
+	124, // 36: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
+	39,  // 37: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
+	1,   // 38: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
+	11,  // 39: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
+	125, // 40: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
+	40,  // 41: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
+	41,  // 42: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
+	126, // 43: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
+	54,  // 44: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
+	54,  // 45: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
+	116, // 46: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
+	117, // 47: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
+	52,  // 48: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
+	118, // 49: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
+	53,  // 50: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
+	0,   // 51: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
+	58,  // 52: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
+	60,  // 53: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
+	56,  // 54: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
+	57,  // 55: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
+	55,  // 56: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
+	59,  // 57: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
+	0,   // 58: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
+	56,  // 59: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
+	57,  // 60: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
+	127, // 61: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
+	39,  // 62: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
+	12,  // 63: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
+	65,  // 64: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
+	66,  // 65: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
+	86,  // 66: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
+	30,  // 67: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
+	14,  // 68: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
+	15,  // 69: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
+	128, // 70: sluice.v1.GpuExplanation.steps:type_name -> sluice.v1.NextStep
+	65,  // 71: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
+	0,   // 72: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
+	54,  // 73: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
+	12,  // 74: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
+	0,   // 75: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
+	30,  // 76: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
+	128, // 77: sluice.v1.JobExplanation.steps:type_name -> sluice.v1.NextStep
+	128, // 78: sluice.v1.JobExplanation.actions:type_name -> sluice.v1.NextStep
+	72,  // 79: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
+	71,  // 80: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
+	80,  // 81: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
+	21,  // 82: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
+	31,  // 83: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
+	76,  // 84: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
+	80,  // 85: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
+	81,  // 86: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
+	76,  // 87: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
+	80,  // 88: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
+	82,  // 89: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
+	11,  // 90: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
+	11,  // 91: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
+	21,  // 92: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
+	31,  // 93: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
+	129, // 94: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
+	129, // 95: sluice.v1.PolicyPlan.week:type_name -> sluice.v1.DayCost
+	129, // 96: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
+	129, // 97: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	85,  // 98: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	87,  // 99: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	86,  // 100: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 101: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	90,  // 102: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	87,  // 103: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	93,  // 104: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	94,  // 105: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	95,  // 106: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	96,  // 107: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	86,  // 108: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	100, // 109: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	101, // 110: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	99,  // 111: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	130, // 112: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	104, // 113: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	105, // 114: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	87,  // 115: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	106, // 116: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	130, // 117: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	113, // 118: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	114, // 119: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	115, // 120: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 121: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	32,  // 122: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	37,  // 123: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	131, // 124: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	42,  // 125: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	44,  // 126: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	46,  // 127: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	47,  // 128: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	48,  // 129: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	49,  // 130: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	50,  // 131: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	51,  // 132: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	61,  // 133: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	132, // 134: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	133, // 135: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	134, // 136: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
+	133, // 137: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
+	135, // 138: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	136, // 139: sluice.v1.Operator.ScaleService:input_type -> sluice.v1.ScaleServiceRequest
+	137, // 140: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	138, // 141: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	139, // 142: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	140, // 143: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	63,  // 144: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	67,  // 145: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	28,  // 146: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 147: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 148: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	69,  // 149: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	73,  // 150: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	141, // 151: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	142, // 152: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	143, // 153: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	144, // 154: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	145, // 155: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	74,  // 156: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	77,  // 157: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	79,  // 158: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	83,  // 159: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	88,  // 160: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	91,  // 161: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	97,  // 162: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	146, // 163: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	147, // 164: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	148, // 165: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	149, // 166: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	150, // 167: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	151, // 168: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	152, // 169: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	153, // 170: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	154, // 171: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	155, // 172: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	156, // 173: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	102, // 174: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	107, // 175: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 176: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	109, // 177: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	157, // 178: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	158, // 179: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	159, // 180: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	160, // 181: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	161, // 182: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	162, // 183: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	163, // 184: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	164, // 185: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	165, // 186: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	166, // 187: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	167, // 188: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	168, // 189: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	169, // 190: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	170, // 191: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	171, // 192: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	172, // 193: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	173, // 194: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	174, // 195: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	175, // 196: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	176, // 197: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	177, // 198: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	111, // 199: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 200: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	33,  // 201: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	38,  // 202: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	178, // 203: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	43,  // 204: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	45,  // 205: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	54,  // 206: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	54,  // 207: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	54,  // 208: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	54,  // 209: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	54,  // 210: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	54,  // 211: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	62,  // 212: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	179, // 213: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	180, // 214: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	181, // 215: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
+	180, // 216: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
+	182, // 217: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	182, // 218: sluice.v1.Operator.ScaleService:output_type -> sluice.v1.ApplyServiceResponse
+	183, // 219: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	184, // 220: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	184, // 221: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	185, // 222: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	64,  // 223: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	68,  // 224: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	29,  // 225: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 226: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 227: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	70,  // 228: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	81,  // 229: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	186, // 230: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	187, // 231: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	188, // 232: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	189, // 233: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	190, // 234: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	75,  // 235: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	78,  // 236: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	75,  // 237: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	84,  // 238: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	89,  // 239: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	92,  // 240: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	98,  // 241: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	191, // 242: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	192, // 243: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	193, // 244: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	194, // 245: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	195, // 246: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	196, // 247: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	197, // 248: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	198, // 249: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	199, // 250: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	200, // 251: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	201, // 252: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	103, // 253: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	108, // 254: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 255: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	110, // 256: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	202, // 257: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	203, // 258: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	204, // 259: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	205, // 260: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	204, // 261: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	206, // 262: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	207, // 263: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	208, // 264: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	209, // 265: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	209, // 266: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	210, // 267: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	211, // 268: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	212, // 269: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	213, // 270: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	214, // 271: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	215, // 272: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	216, // 273: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	217, // 274: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	218, // 275: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	219, // 276: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	220, // 277: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	112, // 278: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	200, // [200:279] is the sub-list for method output_type
+	121, // [121:200] is the sub-list for method input_type
+	121, // [121:121] is the sub-list for extension type_name
+	121, // [121:121] is the sub-list for extension extendee
+	0,   // [0:121] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }
@@ -12643,6 +12689,7 @@ func file_sluice_v1_operator_proto_init() {
 	file_sluice_v1_proof_proto_init()
 	file_sluice_v1_secret_proto_init()
 	file_sluice_v1_service_proto_init()
+	file_sluice_v1_step_proto_init()
 	file_sluice_v1_tenant_proto_init()
 	file_sluice_v1_token_proto_init()
 	file_sluice_v1_usage_proto_init()

@@ -37,6 +37,7 @@ const (
 	Operator_ReadJobFiles_FullMethodName     = "/sluice.v1.Operator/ReadJobFiles"
 	Operator_WriteJobFiles_FullMethodName    = "/sluice.v1.Operator/WriteJobFiles"
 	Operator_ApplyService_FullMethodName     = "/sluice.v1.Operator/ApplyService"
+	Operator_ScaleService_FullMethodName     = "/sluice.v1.Operator/ScaleService"
 	Operator_ListServices_FullMethodName     = "/sluice.v1.Operator/ListServices"
 	Operator_GetService_FullMethodName       = "/sluice.v1.Operator/GetService"
 	Operator_DeleteService_FullMethodName    = "/sluice.v1.Operator/DeleteService"
@@ -138,6 +139,8 @@ type OperatorClient interface {
 	WriteJobFiles(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[Visit, VisitReply], error)
 	// ApplyService adds or changes a service: identical jobs without end, whose number follows demand.
 	ApplyService(ctx context.Context, in *ApplyServiceRequest, opts ...grpc.CallOption) (*ApplyServiceResponse, error)
+	// ScaleService sets the minimum and maximum of a service's replicas in its document.
+	ScaleService(ctx context.Context, in *ScaleServiceRequest, opts ...grpc.CallOption) (*ApplyServiceResponse, error)
 	// ListServices lists the services, with their replicas, load and earnings.
 	ListServices(ctx context.Context, in *ListServicesRequest, opts ...grpc.CallOption) (*ListServicesResponse, error)
 	// GetService shows one service, with its document and the reasons for its latest changes.
@@ -450,6 +453,16 @@ func (c *operatorClient) ApplyService(ctx context.Context, in *ApplyServiceReque
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ApplyServiceResponse)
 	err := c.cc.Invoke(ctx, Operator_ApplyService_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) ScaleService(ctx context.Context, in *ScaleServiceRequest, opts ...grpc.CallOption) (*ApplyServiceResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ApplyServiceResponse)
+	err := c.cc.Invoke(ctx, Operator_ScaleService_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1104,6 +1117,8 @@ type OperatorServer interface {
 	WriteJobFiles(grpc.BidiStreamingServer[Visit, VisitReply]) error
 	// ApplyService adds or changes a service: identical jobs without end, whose number follows demand.
 	ApplyService(context.Context, *ApplyServiceRequest) (*ApplyServiceResponse, error)
+	// ScaleService sets the minimum and maximum of a service's replicas in its document.
+	ScaleService(context.Context, *ScaleServiceRequest) (*ApplyServiceResponse, error)
 	// ListServices lists the services, with their replicas, load and earnings.
 	ListServices(context.Context, *ListServicesRequest) (*ListServicesResponse, error)
 	// GetService shows one service, with its document and the reasons for its latest changes.
@@ -1271,6 +1286,9 @@ func (UnimplementedOperatorServer) WriteJobFiles(grpc.BidiStreamingServer[Visit,
 }
 func (UnimplementedOperatorServer) ApplyService(context.Context, *ApplyServiceRequest) (*ApplyServiceResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ApplyService not implemented")
+}
+func (UnimplementedOperatorServer) ScaleService(context.Context, *ScaleServiceRequest) (*ApplyServiceResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ScaleService not implemented")
 }
 func (UnimplementedOperatorServer) ListServices(context.Context, *ListServicesRequest) (*ListServicesResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListServices not implemented")
@@ -1757,6 +1775,24 @@ func _Operator_ApplyService_Handler(srv interface{}, ctx context.Context, dec fu
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(OperatorServer).ApplyService(ctx, req.(*ApplyServiceRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_ScaleService_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ScaleServiceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).ScaleService(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_ScaleService_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).ScaleService(ctx, req.(*ScaleServiceRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -2896,6 +2932,10 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ApplyService",
 			Handler:    _Operator_ApplyService_Handler,
+		},
+		{
+			MethodName: "ScaleService",
+			Handler:    _Operator_ScaleService_Handler,
 		},
 		{
 			MethodName: "ListServices",

@@ -56,6 +56,8 @@ type Service struct {
 	// serving_revision is the last good revision until the newest has proven itself, and then that one.
 	ServingRevision int32  `protobuf:"varint,28,opt,name=serving_revision,json=servingRevision,proto3" json:"serving_revision,omitempty"`
 	UpdateFailed    string `protobuf:"bytes,29,opt,name=update_failed,json=updateFailed,proto3" json:"update_failed,omitempty"` // why the newest revision failed its trial; empty otherwise
+	State           string `protobuf:"bytes,30,opt,name=state,proto3" json:"state,omitempty"`                                   // ready | partial | unready | updating | rolled-back | idle | paused
+	MayChange       bool   `protobuf:"varint,31,opt,name=may_change,json=mayChange,proto3" json:"may_change,omitempty"`         // the caller may scale, edit and delete it
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -291,6 +293,20 @@ func (x *Service) GetUpdateFailed() string {
 		return x.UpdateFailed
 	}
 	return ""
+}
+
+func (x *Service) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *Service) GetMayChange() bool {
+	if x != nil {
+		return x.MayChange
+	}
+	return false
 }
 
 // Replica is one job of a service.
@@ -641,6 +657,92 @@ func (x *ApplyServiceResponse) GetWarnings() []string {
 	return nil
 }
 
+type ScaleServiceRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// name of the service
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// tenant is needed only if several have a service of this name.
+	Tenant        string `protobuf:"bytes,2,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Min           *int32 `protobuf:"varint,3,opt,name=min,proto3,oneof" json:"min,omitempty"`   // unset = as before
+	Max           *int32 `protobuf:"varint,4,opt,name=max,proto3,oneof" json:"max,omitempty"`   // unset = as before; 0 pauses the service
+	Each          *int32 `protobuf:"varint,5,opt,name=each,proto3,oneof" json:"each,omitempty"` // load that one replica should carry; unset = as before
+	RequestId     string `protobuf:"bytes,6,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScaleServiceRequest) Reset() {
+	*x = ScaleServiceRequest{}
+	mi := &file_sluice_v1_service_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScaleServiceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScaleServiceRequest) ProtoMessage() {}
+
+func (x *ScaleServiceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_service_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScaleServiceRequest.ProtoReflect.Descriptor instead.
+func (*ScaleServiceRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_service_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ScaleServiceRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ScaleServiceRequest) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *ScaleServiceRequest) GetMin() int32 {
+	if x != nil && x.Min != nil {
+		return *x.Min
+	}
+	return 0
+}
+
+func (x *ScaleServiceRequest) GetMax() int32 {
+	if x != nil && x.Max != nil {
+		return *x.Max
+	}
+	return 0
+}
+
+func (x *ScaleServiceRequest) GetEach() int32 {
+	if x != nil && x.Each != nil {
+		return *x.Each
+	}
+	return 0
+}
+
+func (x *ScaleServiceRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
 type ListServicesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tenants       []string               `protobuf:"bytes,1,rep,name=tenants,proto3" json:"tenants,omitempty"`
@@ -650,7 +752,7 @@ type ListServicesRequest struct {
 
 func (x *ListServicesRequest) Reset() {
 	*x = ListServicesRequest{}
-	mi := &file_sluice_v1_service_proto_msgTypes[5]
+	mi := &file_sluice_v1_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -662,7 +764,7 @@ func (x *ListServicesRequest) String() string {
 func (*ListServicesRequest) ProtoMessage() {}
 
 func (x *ListServicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_service_proto_msgTypes[5]
+	mi := &file_sluice_v1_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -675,7 +777,7 @@ func (x *ListServicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListServicesRequest.ProtoReflect.Descriptor instead.
 func (*ListServicesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_service_proto_rawDescGZIP(), []int{5}
+	return file_sluice_v1_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListServicesRequest) GetTenants() []string {
@@ -694,7 +796,7 @@ type ListServicesResponse struct {
 
 func (x *ListServicesResponse) Reset() {
 	*x = ListServicesResponse{}
-	mi := &file_sluice_v1_service_proto_msgTypes[6]
+	mi := &file_sluice_v1_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -706,7 +808,7 @@ func (x *ListServicesResponse) String() string {
 func (*ListServicesResponse) ProtoMessage() {}
 
 func (x *ListServicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_service_proto_msgTypes[6]
+	mi := &file_sluice_v1_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -719,7 +821,7 @@ func (x *ListServicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListServicesResponse.ProtoReflect.Descriptor instead.
 func (*ListServicesResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_service_proto_rawDescGZIP(), []int{6}
+	return file_sluice_v1_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListServicesResponse) GetServices() []*Service {
@@ -741,7 +843,7 @@ type GetServiceRequest struct {
 
 func (x *GetServiceRequest) Reset() {
 	*x = GetServiceRequest{}
-	mi := &file_sluice_v1_service_proto_msgTypes[7]
+	mi := &file_sluice_v1_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -753,7 +855,7 @@ func (x *GetServiceRequest) String() string {
 func (*GetServiceRequest) ProtoMessage() {}
 
 func (x *GetServiceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_service_proto_msgTypes[7]
+	mi := &file_sluice_v1_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -766,7 +868,7 @@ func (x *GetServiceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetServiceRequest.ProtoReflect.Descriptor instead.
 func (*GetServiceRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_service_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetServiceRequest) GetName() string {
@@ -796,7 +898,7 @@ type DeleteServiceRequest struct {
 
 func (x *DeleteServiceRequest) Reset() {
 	*x = DeleteServiceRequest{}
-	mi := &file_sluice_v1_service_proto_msgTypes[8]
+	mi := &file_sluice_v1_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -808,7 +910,7 @@ func (x *DeleteServiceRequest) String() string {
 func (*DeleteServiceRequest) ProtoMessage() {}
 
 func (x *DeleteServiceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_service_proto_msgTypes[8]
+	mi := &file_sluice_v1_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -821,7 +923,7 @@ func (x *DeleteServiceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteServiceRequest.ProtoReflect.Descriptor instead.
 func (*DeleteServiceRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_service_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DeleteServiceRequest) GetName() string {
@@ -854,7 +956,7 @@ type ListEndpointsRequest struct {
 
 func (x *ListEndpointsRequest) Reset() {
 	*x = ListEndpointsRequest{}
-	mi := &file_sluice_v1_service_proto_msgTypes[9]
+	mi := &file_sluice_v1_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -866,7 +968,7 @@ func (x *ListEndpointsRequest) String() string {
 func (*ListEndpointsRequest) ProtoMessage() {}
 
 func (x *ListEndpointsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_service_proto_msgTypes[9]
+	mi := &file_sluice_v1_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -879,7 +981,7 @@ func (x *ListEndpointsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEndpointsRequest.ProtoReflect.Descriptor instead.
 func (*ListEndpointsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_service_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListEndpointsRequest) GetTenants() []string {
@@ -898,7 +1000,7 @@ type ListEndpointsResponse struct {
 
 func (x *ListEndpointsResponse) Reset() {
 	*x = ListEndpointsResponse{}
-	mi := &file_sluice_v1_service_proto_msgTypes[10]
+	mi := &file_sluice_v1_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -910,7 +1012,7 @@ func (x *ListEndpointsResponse) String() string {
 func (*ListEndpointsResponse) ProtoMessage() {}
 
 func (x *ListEndpointsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_service_proto_msgTypes[10]
+	mi := &file_sluice_v1_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -923,7 +1025,7 @@ func (x *ListEndpointsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEndpointsResponse.ProtoReflect.Descriptor instead.
 func (*ListEndpointsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_service_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListEndpointsResponse) GetServices() []*ServiceEndpoints {
@@ -945,7 +1047,7 @@ type ServiceEndpoints struct {
 
 func (x *ServiceEndpoints) Reset() {
 	*x = ServiceEndpoints{}
-	mi := &file_sluice_v1_service_proto_msgTypes[11]
+	mi := &file_sluice_v1_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -957,7 +1059,7 @@ func (x *ServiceEndpoints) String() string {
 func (*ServiceEndpoints) ProtoMessage() {}
 
 func (x *ServiceEndpoints) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_service_proto_msgTypes[11]
+	mi := &file_sluice_v1_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -970,7 +1072,7 @@ func (x *ServiceEndpoints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceEndpoints.ProtoReflect.Descriptor instead.
 func (*ServiceEndpoints) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_service_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ServiceEndpoints) GetName() string {
@@ -998,7 +1100,7 @@ var File_sluice_v1_service_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_service_proto_rawDesc = "" +
 	"\n" +
-	"\x17sluice/v1/service.proto\x12\tsluice.v1\"\xdc\x06\n" +
+	"\x17sluice/v1/service.proto\x12\tsluice.v1\"\x91\a\n" +
 	"\aService\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -1031,7 +1133,10 @@ const file_sluice_v1_service_proto_rawDesc = "" +
 	"\bdocument\x18\x1a \x01(\tR\bdocument\x12\x1a\n" +
 	"\bwithheld\x18\x1b \x01(\bR\bwithheld\x12)\n" +
 	"\x10serving_revision\x18\x1c \x01(\x05R\x0fservingRevision\x12#\n" +
-	"\rupdate_failed\x18\x1d \x01(\tR\fupdateFailed\"\x8e\x02\n" +
+	"\rupdate_failed\x18\x1d \x01(\tR\fupdateFailed\x12\x14\n" +
+	"\x05state\x18\x1e \x01(\tR\x05state\x12\x1d\n" +
+	"\n" +
+	"may_change\x18\x1f \x01(\bR\tmayChange\"\x8e\x02\n" +
 	"\aReplica\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x05R\brevision\x12\x14\n" +
@@ -1064,7 +1169,18 @@ const file_sluice_v1_service_proto_rawDesc = "" +
 	"\x14ApplyServiceResponse\x12,\n" +
 	"\aservice\x18\x01 \x01(\v2\x12.sluice.v1.ServiceR\aservice\x12\x18\n" +
 	"\aoutcome\x18\x02 \x01(\tR\aoutcome\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"/\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xc0\x01\n" +
+	"\x13ScaleServiceRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x15\n" +
+	"\x03min\x18\x03 \x01(\x05H\x00R\x03min\x88\x01\x01\x12\x15\n" +
+	"\x03max\x18\x04 \x01(\x05H\x01R\x03max\x88\x01\x01\x12\x17\n" +
+	"\x04each\x18\x05 \x01(\x05H\x02R\x04each\x88\x01\x01\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x06 \x01(\tR\trequestIdB\x06\n" +
+	"\x04_minB\x06\n" +
+	"\x04_maxB\a\n" +
+	"\x05_each\"/\n" +
 	"\x13ListServicesRequest\x12\x18\n" +
 	"\atenants\x18\x01 \x03(\tR\atenants\"F\n" +
 	"\x14ListServicesResponse\x12.\n" +
@@ -1098,27 +1214,28 @@ func file_sluice_v1_service_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_service_proto_rawDescData
 }
 
-var file_sluice_v1_service_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_sluice_v1_service_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_sluice_v1_service_proto_goTypes = []any{
 	(*Service)(nil),               // 0: sluice.v1.Service
 	(*Replica)(nil),               // 1: sluice.v1.Replica
 	(*ServiceChange)(nil),         // 2: sluice.v1.ServiceChange
 	(*ApplyServiceRequest)(nil),   // 3: sluice.v1.ApplyServiceRequest
 	(*ApplyServiceResponse)(nil),  // 4: sluice.v1.ApplyServiceResponse
-	(*ListServicesRequest)(nil),   // 5: sluice.v1.ListServicesRequest
-	(*ListServicesResponse)(nil),  // 6: sluice.v1.ListServicesResponse
-	(*GetServiceRequest)(nil),     // 7: sluice.v1.GetServiceRequest
-	(*DeleteServiceRequest)(nil),  // 8: sluice.v1.DeleteServiceRequest
-	(*ListEndpointsRequest)(nil),  // 9: sluice.v1.ListEndpointsRequest
-	(*ListEndpointsResponse)(nil), // 10: sluice.v1.ListEndpointsResponse
-	(*ServiceEndpoints)(nil),      // 11: sluice.v1.ServiceEndpoints
+	(*ScaleServiceRequest)(nil),   // 5: sluice.v1.ScaleServiceRequest
+	(*ListServicesRequest)(nil),   // 6: sluice.v1.ListServicesRequest
+	(*ListServicesResponse)(nil),  // 7: sluice.v1.ListServicesResponse
+	(*GetServiceRequest)(nil),     // 8: sluice.v1.GetServiceRequest
+	(*DeleteServiceRequest)(nil),  // 9: sluice.v1.DeleteServiceRequest
+	(*ListEndpointsRequest)(nil),  // 10: sluice.v1.ListEndpointsRequest
+	(*ListEndpointsResponse)(nil), // 11: sluice.v1.ListEndpointsResponse
+	(*ServiceEndpoints)(nil),      // 12: sluice.v1.ServiceEndpoints
 }
 var file_sluice_v1_service_proto_depIdxs = []int32{
 	1,  // 0: sluice.v1.Service.replicas:type_name -> sluice.v1.Replica
 	2,  // 1: sluice.v1.Service.changes:type_name -> sluice.v1.ServiceChange
 	0,  // 2: sluice.v1.ApplyServiceResponse.service:type_name -> sluice.v1.Service
 	0,  // 3: sluice.v1.ListServicesResponse.services:type_name -> sluice.v1.Service
-	11, // 4: sluice.v1.ListEndpointsResponse.services:type_name -> sluice.v1.ServiceEndpoints
+	12, // 4: sluice.v1.ListEndpointsResponse.services:type_name -> sluice.v1.ServiceEndpoints
 	5,  // [5:5] is the sub-list for method output_type
 	5,  // [5:5] is the sub-list for method input_type
 	5,  // [5:5] is the sub-list for extension type_name
@@ -1131,13 +1248,14 @@ func file_sluice_v1_service_proto_init() {
 	if File_sluice_v1_service_proto != nil {
 		return
 	}
+	file_sluice_v1_service_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_service_proto_rawDesc), len(file_sluice_v1_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -35,7 +35,7 @@ var routes = map[string]string{
 	"GetStatus": apart, "ListNodes": apart, "ListGpus": apart, "TendDevices": apart, "ExplainGpu": apart, "ListPolicies": apart, "PlanPolicy": apart, "ApplyPolicy": apart,
 	"GetTimeline": apart, "GetFleet": apart, "GetFleetPast": apart, "GetMoney": apart, "GetBooks": apart, "ListMonths": apart, "CloseMonth": apart, "ImportPayments": apart, "ListPayments": apart, "ListImports": apart, "UndoImport": apart, "Reprice": apart, "GetBridge": apart, "GetTenantCosts": apart, "ExportBooks": apart, "GetPower": apart, "VerifyLedger": apart, "IssueToken": apart, "ListTokens": apart, "RevokeToken": apart,
 	"SetSecret": apart, "ListSecrets": apart, "DeleteSecret": apart, "RotateSecrets": apart, "RemoveTenant": apart,
-	"ApplyService": apart, "ListServices": apart, "GetService": apart, "DeleteService": apart, "ListEndpoints": apart,
+	"ApplyService": apart, "ScaleService": apart, "ListServices": apart, "GetService": apart, "DeleteService": apart, "ListEndpoints": apart,
 	"ListProposals": apart, "JudgeProposal": apart,
 	"ListCalls": apart, "GetProof": apart, "GetQuarters": apart,
 	"ListAudit": apart, "GetAuditHead": apart, "VerifyAudit": apart,

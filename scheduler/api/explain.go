@@ -67,6 +67,7 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 		Now: breakdown(x, x.Now), ParksBelowGrossMicroPerHour: int64(max(x.ParksBelow, -1)), ParksAboveEnergyMicroPerKwh: max(x.ParksAbove, -1),
 		QuoteAgeMs: -1, HorizonMs: x.Horizon.Milliseconds(), MarketMs: int64(now), EnergyAssumed: !x.Priced && x.Micro != 0, Quotes: convertedFor(v, x, d, now)}
 	m.Verdict = deviceVerdict(d, x, now, f.currency)
+	m.Steps = stepMessages(ctx, v, deviceSteps(v, d, f.Wall))
 	m.Hashprices = hashpricesFor(v, x, now)
 	if len(stakes) > 0 && stakes[0].Instead == d.Assigned {
 		m.Verdict += fmt.Sprintf(" Target %s will make it %s as soon as it may change its use.", stakes[0].Target, orders(stakes[0].Use))
@@ -129,7 +130,7 @@ func alternative(x planner.DeviceExplanation, alt planner.Alternative, currency 
 		m.Job = alt.Use.Job.String()
 	}
 	if w := alt.WouldWinAt; w != nil {
-		m.WouldWinAt = "a net above " + workload.RateInWords(workload.Rate(w.Value), currency)
+		m.WouldWinAt = "a net after risk above " + workload.RateInWords(workload.Rate(w.Value), currency)
 		if alt.Use.Kind == workload.Training {
 			m.WouldWinAt = "a bid of " + workload.BidInWords(workload.Rate(w.Value), currency)
 		}
@@ -144,6 +145,10 @@ func deviceVerdict(d state.Device, x planner.DeviceExplanation, now workload.Ins
 
 func doesSentence(d state.Device, x planner.DeviceExplanation, now workload.Instant, currency string) string {
 	net := x.Now.Money.Net()
+	nets := "nets " + workload.RateInWords(net, currency)
+	if x.Now.Money.Risk != 0 { // Lists and books deduct no risk, so their net is higher.
+		nets += " after risk"
+	}
 	switch d.Use.Kind {
 	case workload.Draining:
 		return fmt.Sprintf("%s is switching, and will %s.", d.ID, orders(d.Assigned))
@@ -157,9 +162,9 @@ func doesSentence(d state.Device, x planner.DeviceExplanation, now workload.Inst
 	case d.Assigned.Kind == workload.Mining && d.Reason.Code == workload.CodeMeasuring:
 		return fmt.Sprintf("%s mines %s to measure what it earns.", d.ID, d.Assigned.Option)
 	case d.Assigned.Kind == workload.Mining:
-		return fmt.Sprintf("%s mines %s and %s.", d.ID, d.Assigned.Option, workload.EarnsInWords(net, currency))
+		return fmt.Sprintf("%s mines %s and %s.", d.ID, d.Assigned.Option, nets)
 	case d.Assigned.Kind == workload.Training:
-		return fmt.Sprintf("%s runs job %d and %s.", d.ID, d.Assigned.Job, workload.EarnsInWords(net, currency))
+		return fmt.Sprintf("%s runs job %d and %s.", d.ID, d.Assigned.Job, nets)
 	case net < 0:
 		return fmt.Sprintf("%s is parked, which costs %s.", d.ID, workload.RateInWords(-net, currency))
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -33,9 +34,13 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 		if lost, is := o.silence(v, j); is {
 			m.Verdict += lost.sentence(wall)
 		}
-		m.Ways = []string{"the rest is for " + subject(j).Controllers()}
+		if !j.Phase.Final() { // The other actions would tell of the job's terms.
+			m.Actions = stepMessages(ctx, v, []nextstep.Step{nextstep.CancelJob.On(j.ID.String())})
+		}
+		setJobSteps(ctx, v, m, nextstep.Step{Text: "the rest is for " + subject(j).Controllers()})
 		return m, nil
 	}
+	m.Actions = stepMessages(ctx, v, jobActions(v, j))
 	x := planner.JobExplanation{BreakEvenBid: -1}
 	var stakes []preview.Stake
 	if j.Phase == workload.Active || j.Phase == workload.Queued && j.NotBefore <= wall {
@@ -65,19 +70,20 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 		m.Reasons = append(m.Reasons, reason(last.Reason, currency))
 	}
 	m.Targets = stakesOf(stakes)
-	m.Verdict = jobVerdict(j, because, now, wall) + expectedSentence(m.Job) + targetSentence(j.ID, stakes, currency)
+	m.Verdict = jobVerdict(j, because, now, wall) + expectedSentence(m.Job, now) + targetSentence(j.ID, stakes, currency)
 	if len(m.Job.Pulls) > 0 {
 		m.Verdict += " " + m.Job.Reason.Text
 	}
-	m.Ways = ways(v, j, x, currency)
+	steps := jobSteps(v, j, x)
 	if lost, is := o.silence(v, j); is {
 		m.Verdict += lost.sentence(wall)
 		m.Reasons = slices.Insert(m.Reasons, 0, reason(lost.reason(), currency))
-		m.Ways = slices.Insert(m.Ways, 0, "if the node is off, have an operator end the wait: "+lost.fence())
+		steps = slices.Insert(steps, 0, lost.fence().Saying("if the node is off, have an operator end the wait"))
 	} else if j.Phase == workload.Active && (j.Reason.Code == workload.CodeIdle || j.Reason.Code == workload.CodeSuspended || j.Reason.Code == workload.CodeRamp) {
 		m.Verdict += " " + j.Reason.Sentence(currency)
 		m.Reasons = slices.Insert(m.Reasons, 0, reason(j.Reason, currency))
 	}
+	setJobSteps(ctx, v, m, steps...)
 	return m, nil
 }
 
@@ -107,7 +113,11 @@ func jobVerdict(j state.Job, because string, now, wall workload.Instant) string 
 		if j.NotBefore > wall {
 			return fmt.Sprintf("It tries again in %s, because attempt %d ended. %s", workload.SpanInWords(j.NotBefore.Sub(wall)), a.Number, because)
 		}
-		return fmt.Sprintf("%s It has been queued for %s.", because, workload.SpanInWords(now.Sub(j.Submitted)))
+		queued := workload.SpanInWords(now.Sub(max(j.Submitted, j.Queued, a.Ended)))
+		if a.Number > 0 {
+			return fmt.Sprintf("%s It returned to the queue %s ago.", because, queued)
+		}
+		return fmt.Sprintf("%s It has been queued for %s.", because, queued)
 	case workload.Active:
 		return activeVerdict(a, now)
 	case workload.Waiting, workload.Held:
@@ -159,60 +169,4 @@ func nodesOf(a state.Attempt) string {
 		return fmt.Sprintf("%d nodes", len(names))
 	}
 	return strings.Join(names, ", ")
-}
-
-// ways lists what a person can do, each with the command to type at its end.
-func ways(v *state.View, j state.Job, x planner.JobExplanation, currency string) []string {
-	var out []string
-	way := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
-	id := j.ID.String()
-	switch j.Phase {
-	case workload.Queued:
-		if x.Tried && x.BreakEvenBid > v.Bid(j.Spec) {
-			way("raise its bid: sluice job update %s --bid %q", id, workload.BidInWords(x.BreakEvenBid, currency))
-		}
-		for _, e := range x.Evicts {
-			way("wait until job %s ends, since that bid would preempt it: sluice job show %s", e, e)
-		}
-		if len(x.Reasons) > 0 {
-			if n := x.FewerGPUs; n > 0 {
-				way("ask for at most %d GPUs, which fit under the cap: sluice job update %s --gpus %[1]d", n, id)
-			}
-			switch x.Reasons[0].Code {
-			case workload.CodeNoModel, workload.CodeNoFit:
-				way("list the devices: sluice gpu list")
-			case workload.CodeNoProfile:
-				way("have an admin give the model a DeviceProfile with training: sluice example profiles")
-			case workload.CodeDataLocal:
-				out = append(out, checkpointRemedies(v, j)...)
-			case workload.CodeQuota, workload.CodeCap, workload.CodeTarget:
-				way("see the rules in force: sluice policy get")
-			}
-		}
-		way("cancel it: sluice job cancel %s", id)
-	case workload.Waiting:
-		for _, after := range j.Spec.After {
-			way("see the job it waits on: sluice explain job %s", after.Job)
-		}
-	case workload.Active:
-		way("read its output: sluice job logs %s", id)
-		way("stop it: sluice job cancel %s", id)
-	case workload.Cancelled:
-		if a, _ := j.Current(); j.Reason.Code == workload.CodeContinued {
-			way("see its successor: sluice job show %s", a.Successor)
-		}
-	case workload.Held:
-		switch j.Reason.Code {
-		case workload.CodeCheckpointMissing:
-			way("put its files back, or accept their loss: it then goes on from an earlier checkpoint or from the start: sluice job release %s", id)
-		case workload.CodeCheckpointCopy:
-			way("mend the cause, or share its directory between the nodes; then: sluice job release %s", id)
-		}
-	case workload.Failed:
-		way("read its output: sluice job logs %s", id)
-		if save, _, ok := j.Checkpoint(); ok {
-			way("continue from step %d, with a new time limit: sluice job requeue %s", save.Step, id)
-		}
-	}
-	return out
 }

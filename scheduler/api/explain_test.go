@@ -29,7 +29,7 @@ func TestExplainMiningGpu(t *testing.T) {
 	f.observe()
 	f.decide()
 	x := explain(t, op, "hall-1/n02/3")
-	if want := "n02/3 mines KAS and earns 0.041 USD/h. Mining RVN would earn 0.0032 USD/h more, but the switch costs 0.0061 USD. " +
+	if want := "n02/3 mines KAS and nets 0.041 USD/h after risk. Mining RVN would earn 0.0032 USD/h more, but the switch costs 0.0061 USD. " +
 		"That takes 1 h 54 min to earn back, and Sluice looks only 41 min ahead."; x.Verdict != want {
 		t.Errorf("got  %s\nwant %s", x.Verdict, want)
 	}
@@ -60,13 +60,13 @@ func TestVerdicts(t *testing.T) {
 		}
 	}
 	f.decide()
-	verdict("n01/0 mines KAS and earns 0.041 USD/h. The next best use, mining RVN, would earn 0.019 USD/h.")
+	verdict("n01/0 mines KAS and nets 0.041 USD/h after risk. The next best use, mining RVN, would earn 0.019 USD/h.")
 	f.submit(8)
 	f.decide()
 	verdict("n01/0 is switching, and will run job 1.")
 	f.settle()
 	f.decide()
-	verdict("n01/0 runs job 1 and earns 1.97 USD/h. The next best use, mining KAS")
+	verdict("n01/0 runs job 1 and nets 1.97 USD/h. The next best use, mining KAS")
 	f.must(state.Command{Silent: &state.NodesSilent{Nodes: []workload.NodeID{"n01"}}})
 	f.advance(3 * time.Minute)
 	verdict("n01/0 was told to run job 1, but its node has not answered for 3 min.")

@@ -31,13 +31,9 @@ func (f *fleet) addFailure(g *sluicev1.Gpu, d state.Device) {
 	if d.Assigned.Kind == workload.Parked && d.Reason.Code != workload.CodeStartFailed {
 		next, again = 0, 0 // nothing runs until a plan has it mine
 	}
-	do, command := incident.FailureNext(d, failed)
-	if command != "" {
-		do += ": " + command
-	}
 	g.Failure = &sluicev1.MiningFailure{Code: string(why.Code), Text: incident.FailureText(d, failed), Miner: failed.Miner, Option: string(failed.Option), ExitCode: int32(failed.Code),
 		Signal: incident.SignalName(failed.Code), Said: said, InARow: int32(d.Failures), AtMs: int64(failed.At), RanMs: int64(failed.Ran), NextMs: int64(next), AgainMs: int64(again),
-		Next: do}
+		Next: incident.FailureStep(d, failed).String()}
 	if failed.Again == 0 && d.Use.Kind == workload.Draining {
 		g.Use, g.Reason, g.ReasonText, g.ReasonFigures = useFailing, string(why.Code), why.Sentence(f.currency), figures(why)
 	}

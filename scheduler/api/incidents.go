@@ -136,7 +136,10 @@ func (o *operator) ListIncidents(ctx context.Context, req *sluicev1.ListIncident
 	for _, i := range o.Incidents(ctx) {
 		if (req.GetSite() == "" || req.GetSite() == string(i.Site)) && (req.GetNode() == "" || req.GetNode() == string(i.Node)) &&
 			(req.GetKind() == "" || req.GetKind() == string(i.Kind)) && (!req.GetFree() || i.Log.Owner == "") {
-			m.Incidents = append(m.Incidents, incidentMessage(i))
+			listed := incidentMessage(i)
+			listed.Steps = stepMessages(ctx, v, i.Steps(v))
+			m.Incidents = append(m.Incidents, listed)
+			m.CostMicroPerHour += int64(max(i.Cost, 0))
 		}
 	}
 	return m, nil
@@ -152,7 +155,7 @@ func kindNames() string {
 
 func incidentMessage(i incident.Incident) *sluicev1.Incident {
 	m := &sluicev1.Incident{Key: i.Key, Kind: string(i.Kind), Severity: "warning", Code: i.Code, What: i.What, Site: string(i.Site), Hall: string(i.Hall), Rack: string(i.Rack),
-		Node: string(i.Node), Devices: int64(len(i.Devices)), Text: i.Text, SinceMs: int64(i.Since), CostMicroPerHour: int64(i.Cost), Next: i.Next, Command: i.Command}
+		Node: string(i.Node), Devices: int64(len(i.Devices)), Text: i.Text, SinceMs: int64(i.Since), CostMicroPerHour: int64(i.Cost), Next: i.Next, Command: i.Step.Command}
 	if i.Kind.Critical() {
 		m.Severity = "critical"
 	}
@@ -213,7 +216,6 @@ func (o *operator) takeIncident(ctx context.Context, taken state.IncidentTaken, 
 }
 
 func (o *operator) GetCaller(ctx context.Context, _ *sluicev1.GetCallerRequest) (*sluicev1.Caller, error) {
-	const service = "/sluice.v1.Operator/"
 	c := identity.CallerFrom(ctx)
 	m := &sluicev1.Caller{Name: c.Actor(), Login: c.Login}
 	for _, r := range c.Roles {
@@ -223,7 +225,8 @@ func (o *operator) GetCaller(ctx context.Context, _ *sluicev1.GetCallerRequest) 
 		m.Sites = append(m.Sites, string(site))
 	}
 	for method := range identity.Methods {
-		if name, ours := strings.CutPrefix(method, service); ours && identity.Authorize(method, c) == nil {
+		service, name, _ := strings.Cut(strings.TrimPrefix(method, "/sluice.v1."), "/")
+		if (service == "Operator" || service == "Cluster") && identity.Authorize(method, c) == nil {
 			m.May = append(m.May, name)
 		}
 	}

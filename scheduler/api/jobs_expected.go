@@ -78,17 +78,21 @@ func addExpected(m *sluicev1.Job, j state.Job, all map[workload.JobID]planner.Ex
 }
 
 // expectedSentence describes a job's expected start and end. It is empty if the start is unknown.
-func expectedSentence(m *sluicev1.Job) string {
-	switch {
-	case m.GetExpectedStartMs() == 0:
+// It gives spans, because the server does not know the reader's time zone.
+func expectedSentence(m *sluicev1.Job, now workload.Instant) string {
+	start, end := workload.Instant(m.GetExpectedStartMs()), workload.Instant(m.GetExpectedEndMs())
+	if start == 0 {
 		return ""
-	case m.GetExpectedEndMs() == 0:
-		return fmt.Sprintf(" Starts by %s, given %s.", instantText(m.GetExpectedStartMs()), m.GetExpectedBy())
 	}
-	return fmt.Sprintf(" Starts by %s and ends by %s, given %s.", instantText(m.GetExpectedStartMs()), instantText(m.GetExpectedEndMs()), m.GetExpectedBy())
+	text := " It starts at any moment"
+	if start > now {
+		text = " It starts within " + workload.SpanInWords(start.Sub(now))
+	}
+	if end > now {
+		text += " and ends within " + workload.SpanInWords(end.Sub(now))
+	}
+	return text + ", given " + m.GetExpectedBy() + "."
 }
-
-func instantText(ms int64) string { return workload.TimeFigure("").Of(workload.Instant(ms)).Show("") }
 
 // withSince adds to a reason the instant since which it holds, if the log has it.
 func withSince(why workload.Reason, j state.Job) workload.Reason {

@@ -3,12 +3,12 @@ package api
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -66,10 +66,10 @@ func (s silence) reason() workload.Reason {
 		when = []workload.Figure{workload.FigSince.Of(s.since), workload.FigGivenUpAt.Of(s.until)}
 	}
 	return workload.Why(workload.CodeSilent, slices.Concat([]workload.Figure{workload.FigNode.Of(slurm.Compress(s.nodes))}, when,
-		[]workload.Figure{workload.FigOrAtOnceBy.Of(s.fence())})...)
+		[]workload.Figure{workload.FigOrAtOnceBy.Of(s.fence().Command)})...)
 }
 
-func (s silence) fence() string { return "sluice node fence " + s.nodes[0] }
+func (s silence) fence() nextstep.Step { return nextstep.FenceNode.On(s.nodes[0]) }
 
 // sentence is what an explanation adds to its verdict.
 func (s silence) sentence(wall workload.Instant) string {
@@ -82,19 +82,4 @@ func (s silence) sentence(wall workload.Instant) string {
 	}
 	return fmt.Sprintf(" %s not answered for %s. Sluice gives up the attempt in %s.", who,
 		workload.SpanInWords(wall.Sub(s.since)), workload.SpanInWords(max(s.until.Sub(wall), 0)))
-}
-
-// checkpointRemedies lists the remedies for a job that waits for the nodes of its checkpoint.
-func checkpointRemedies(v *state.View, j state.Job) []string {
-	dir := j.Spec.Checkpoint.Dir
-	if len(j.CheckpointNodes) == 0 {
-		return nil
-	}
-	node := v.Nodes.At(j.CheckpointNodes[0])
-	ways := []string{"see whether the nodes of its checkpoint come back: sluice node list"}
-	if strings.HasPrefix(dir, "/") {
-		ways = slices.Insert(ways, 0, fmt.Sprintf("if all nodes see %s, have an admin add it to sharedPaths of Site/%s, so that the job can continue elsewhere: sluice policy get Site/%[2]s",
-			sharedRoot(dir), node.Site))
-	}
-	return ways
 }

@@ -88,6 +88,7 @@ var deeds = map[string][]deed{
 		{"over that of mate", `{"document":"{kind: Service, name: chat, tenant: research, job: {gang: {gpus: 1}, run: {command: [x]}}, serve: {load: [n]}}"}`, ofMate, ""},
 		{"one that lends", `{"dry_run":true,"document":"{kind: Service, name: new, tenant: research, job: {gang: {gpus: 4}}, lend: {to: slurm}}"}`, "admin", ""},
 	},
+	"ScaleService":  {{"of mate", `{"name":"chat","min":2,"max":2}`, ofMate, ""}},
 	"DeleteService": {{"of mate", `{"name":"chat"}`, ofMate, ""}},
 	"GetService":    {{"of mate", `{"name":"chat"}`, ofMate, "canary-chat"}},
 	"ListServices":  {{}},

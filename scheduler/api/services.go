@@ -38,16 +38,23 @@ func checkLend(r identity.Rights, spec workload.ServiceSpec) error {
 }
 
 func (o *operator) ApplyService(ctx context.Context, req *sluicev1.ApplyServiceRequest) (*sluicev1.ApplyServiceResponse, error) {
-	file := cmp.Or(req.GetFile(), "service")
-	spec, err := config.ParseService(file, []byte(req.GetDocument()))
-	if err != nil {
-		return nil, err
-	}
-	id, err := request(ctx, req.GetRequestId(), "apply-service")
+	spec, err := config.ParseService(serviceFile(req), []byte(req.GetDocument()))
 	if err != nil {
 		return nil, err
 	}
 	v, err := part.Newest(ctx, o.core)
+	if err != nil {
+		return nil, err
+	}
+	return o.applyService(ctx, v, spec, req)
+}
+
+func serviceFile(req *sluicev1.ApplyServiceRequest) string { return cmp.Or(req.GetFile(), "service") }
+
+// applyService admits and commits a spec. The log refuses it if the service has changed since v.
+func (o *operator) applyService(ctx context.Context, v *state.View, spec workload.ServiceSpec,
+	req *sluicev1.ApplyServiceRequest) (*sluicev1.ApplyServiceResponse, error) {
+	id, err := request(ctx, req.GetRequestId(), "apply-service")
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +66,7 @@ func (o *operator) ApplyService(ctx context.Context, req *sluicev1.ApplyServiceR
 		err = o.checkCode(ctx, v, job)
 	}
 	if err != nil {
-		return nil, placedInService(file, req.GetDocument(), err)
+		return nil, placedInService(serviceFile(req), req.GetDocument(), err)
 	}
 
 	old := v.Services[spec.ID()]

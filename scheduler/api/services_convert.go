@@ -50,7 +50,27 @@ func (o *operator) service(r identity.Rights, v *state.View, svc state.Service) 
 		m.Changes = append(m.Changes, &sluicev1.ServiceChange{AtMs: int64(c.At), WantedBefore: int32(c.From), Wanted: int32(c.To),
 			Started: int32(c.Started), Stopped: int32(c.Stopped), ReasonCode: string(c.Reason.Code), Reason: c.Reason.Sentence(currency)})
 	}
+	m.State, m.MayChange = serviceState(m), checkControl(r, svc) == nil
 	return m
+}
+
+// serviceState compares the ready replicas with the wanted ones.
+func serviceState(m *sluicev1.Service) string {
+	switch {
+	case m.Ready == 0 && m.Max == 0:
+		return "paused"
+	case m.Ready == 0 && m.Wanted == 0:
+		return "idle"
+	case m.Ready == 0:
+		return "unready"
+	case m.Ready < m.Wanted:
+		return "partial"
+	case m.UpdateFailed != "":
+		return "rolled-back"
+	case m.Outdated > 0:
+		return "updating"
+	}
+	return "ready"
 }
 
 func (o *operator) replica(r identity.Rights, v *state.View, j state.Job) *sluicev1.Replica {

@@ -44,6 +44,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	m.Budgets = budgets(v, now, wall)
 	store, age, _ := o.core.PolicyState()
 	m.ConfigState, m.ConfigCondition, m.ConfigAgeMs = store.String(), wire.ConditionToProto(store), age.Milliseconds()
+	m.Drains = drainGroups(v)
 	o.addFleet(m, v)
 	return m, nil
 }

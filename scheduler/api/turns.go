@@ -35,7 +35,7 @@ var kindOfMethod = map[string]callKind{
 	"GetJob": readCalls, "GetService": readCalls,
 	"ExplainJob": reportCalls, "PriceJob": reportCalls, "GetBooks": reportCalls, "ListAudit": reportCalls,
 	"SubmitJob": changeCalls, "UpdateJob": changeCalls, "CancelJob": changeCalls, "HoldJob": changeCalls,
-	"ReleaseJob": changeCalls, "RequeueJob": changeCalls, "ApplyService": changeCalls,
+	"ReleaseJob": changeCalls, "RequeueJob": changeCalls, "ApplyService": changeCalls, "ScaleService": changeCalls,
 }
 
 // largeRequest is the size from which a request is heavy. Parsing a document takes many times its size.

@@ -42,8 +42,8 @@ func (p *page) checkIncidents(t *testing.T, d *demo) {
 // checkAddNode types the command that the page shows for a new node.
 func (p *page) checkAddNode(t *testing.T, d *demo) {
 	t.Helper()
-	p.eval("[...document.querySelectorAll('nav a')].find((a) => a.textContent === 'Fleet').click()", nil)
-	p.until("a node can be added", "[...document.querySelectorAll('button')].some((b) => b.textContent === 'Add a node…')")
+	p.open(d.ready.HTTP + "/nodes")
+	p.until("a node can be added", "[...document.querySelectorAll('button')].some((b) => b.textContent === 'Add a node…' && !b.disabled)")
 	p.press("Add a node…")
 	p.until("the form has the focus", "document.querySelector('[role=dialog]') && document.querySelector('[role=dialog]').contains(document.activeElement)")
 	p.fill("Name", "edge-1")

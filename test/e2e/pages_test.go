@@ -120,10 +120,12 @@ func pagesOf(d *demo, busy bool) []shownPage {
 	all := []shownPage{
 		{"fleet", "/", some("[role=application]")}, {"incidents", "/incidents", "document.querySelector('.verdict')"}, {"power", "/power", some(".gauges")}, {"week", "/week", some(".windows")}, {"targets", "/targets", some(".gauges li")},
 		{"jobs", "/jobs", some("table.rows tbody tr")}, {"money", "/money", some("table")}, {"policies", "/policies", "document.querySelector('.doclist button')"}, {"changes", "/changes", "true"},
+		{"nodes", "/nodes", some("table.rows tbody tr")},
 		{"devices", "/devices", some(".devices .line")}, {"services", "/services", "document.querySelector('section[aria-label=Services]')"},
 	}
 	if busy {
 		all = append(all, shownPage{"device", "/devices/" + d.gpus()[0].ID, "document.querySelector('.verdict')"}, shownPage{"job", "/jobs/1", "document.querySelector('.verdict')"},
+			shownPage{"node", "/nodes/n01", some("[aria-label=Devices] tbody tr")},
 			shownPage{"scope", "/?scope=demo/air&colour=watts&hours=1&before=true", "document.querySelector('[role=application]') && !document.querySelector('main').innerText.includes('Nothing is broken')"})
 	}
 	return append(all, shownPage{"nothing", "/no/such/page", "true"})

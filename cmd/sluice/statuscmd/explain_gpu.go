@@ -25,6 +25,12 @@ func showGpuExplanation(a *command.App, e *sluicev1.GpuExplanation) {
 	}
 	l := &output.Lines{Printer: &a.Printer}
 	addMiningFailureLines(a, l, g.GetFailure())
+	for _, step := range e.GetSteps() {
+		// The lines of a failure end with its own step.
+		if line := step.GetText() + ": " + step.GetCommand(); step.GetCommand() != "" && line != g.GetFailure().GetNext() {
+			l.Add("do", "%s", line)
+		}
+	}
 	addDeviceLines(a, l, e)
 	addMoneyLines(l, e)
 	for _, iv := range lastIntervals(e.GetHistory(), 3) {
@@ -39,7 +45,7 @@ func showGpuExplanation(a *command.App, e *sluicev1.GpuExplanation) {
 // alternativeRows returns a table of the device's current use and of each use that it could have.
 func alternativeRows(e *sluicev1.GpuExplanation) [][]output.Cell {
 	g, cur := e.GetGpu(), e.GetCurrency()
-	head := output.NumberRow(output.Bold, "USE", "NET "+cur+"/h", "DIFFERENCE")
+	head := output.NumberRow(output.Bold, "USE", "NET AFTER RISK "+cur+"/h", "DIFFERENCE")
 	now := describeUse(cmp.Or(g.GetAssigned(), g.GetUse()), cmp.Or(g.GetOption(), g.GetCoin()), g.GetJob())
 	rows := [][]output.Cell{head, output.NumberRow(output.Green, now, workload.Decimal(e.GetNow().GetNet(), 4), "now")}
 	for _, alt := range e.GetAlternatives() {
@@ -100,12 +106,16 @@ func addDeviceLines(a *command.App, l *output.Lines, e *sluicev1.GpuExplanation)
 func addMoneyLines(l *output.Lines, e *sluicev1.GpuExplanation) {
 	g, cur := e.GetGpu(), e.GetCurrency()
 	if now := e.GetNow(); now != nil {
-		label := "earns"
+		label := "net"
 		if f := g.GetFailure(); f != nil && f.GetAgainMs() == 0 {
-			label = "would earn"
+			label = "would net"
 		}
-		l.Add(label, "%s = revenue %s - risk %s - energy %s", display.PerHour(now.GetNet(), cur),
-			workload.Decimal(now.GetGross(), 4), workload.Decimal(now.GetRisk(), 4), workload.Decimal(now.GetEnergy(), 4))
+		net := now.GetNet() + now.GetRisk() // The API's net is the net after risk.
+		l.Add(label, "%s = revenue %s - energy %s", display.PerHour(net, cur),
+			workload.Decimal(now.GetGross(), 4), workload.Decimal(now.GetEnergy(), 4))
+		if now.GetRisk() != 0 {
+			l.Add("risk", "%s, so the net after risk is %s", display.PerHour(now.GetRisk(), cur), display.PerHour(now.GetNet(), cur))
+		}
 		if now.GetBoardWatts()+now.GetNodeWatts() > 0 {
 			watts := display.Watts(now.GetBoardWatts())
 			if now.GetNodeWatts() > 0 {
@@ -116,7 +126,7 @@ func addMoneyLines(l *output.Lines, e *sluicev1.GpuExplanation) {
 		if figures := describeHashrateAndPower(now); figures != "" && !g.GetSim() {
 			l.Add("figures", "%s", figures)
 		}
-		if booked := g.GetMoneyPerHour().GetNet(); g.GetSeen() != "" && booked != now.GetNet() {
+		if booked := g.GetMoneyPerHour().GetNet(); g.GetSeen() != "" && booked != net {
 			l.Add("booked", "%s now", display.PerHour(booked, cur))
 		}
 	}

@@ -31,7 +31,7 @@ func addSiteObligations(a *command.App, l *output.Lines, site *sluicev1.SiteStat
 		if p.GetFromMs() != 0 {
 			next = fmt.Sprintf("; from %s to %s", a.Time(p.GetFromMs()), a.Time(p.GetUntilMs()))
 		}
-		l.Add("promised", "%s  %s less when called (%s), for %s%s", site.GetName(), display.Watts(p.GetWatts()), p.GetCalendar(), display.PerHour(p.GetEarnsMicroPerHour(), cur), next)
+		l.Add("promised", "%s  %s less in a curtailment (%s), for %s%s", site.GetName(), display.Watts(p.GetWatts()), p.GetCalendar(), display.PerHour(p.GetEarnsMicroPerHour(), cur), next)
 	}
 	if pay := site.GetGridMicroPerHour(); pay > 0 {
 		l.Add("grid", "%s  pays %s, which is part of the revenue", site.GetName(), display.PerHour(pay, cur))

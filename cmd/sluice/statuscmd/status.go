@@ -87,6 +87,9 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 	d, j := s.GetDevices(), s.GetJobs()
 	l.Add("devices", "%d on %s: %d in AI jobs, %d mining, %d parked, %d other", d.GetTotal(), display.Count(s.GetNodes(), "node"),
 		d.GetTraining(), d.GetMining(), d.GetParked(), d.GetOther())
+	for _, g := range s.GetDrains() {
+		l.Add("nodes", "%s %s: %s", g.GetNodes(), g.GetState(), g.GetReason())
+	}
 	l.Add("AI share", "%s of the %d that can run AI jobs", display.Percent(s.GetAiSharePpm()), d.GetTrainable())
 	l.Add("jobs", "%d queued, %d running, %d done", j.GetQueued(), j.GetActive(), j.GetDone())
 	for _, t := range s.GetTargets() {
@@ -145,7 +148,7 @@ func addBudgetLines(l *output.Lines, s *sluicev1.Status) {
 	}
 }
 
-// addResultLines adds what the fleet earns, and how that compares with a hall without Sluice.
+// addResultLines adds what the fleet earns, and how that compares with the baseline.
 func addResultLines(l *output.Lines, s *sluicev1.Status) {
 	m, cur := s.GetMoneyPerHour(), s.GetCurrency()
 	simulated := ""
@@ -162,7 +165,7 @@ func addResultLines(l *output.Lines, s *sluicev1.Status) {
 		assumed = ", at the assumed price of energy"
 	}
 	if s.GainMicroPerHour != nil {
-		l.Add("gain", "%s than without Sluice, where ASICs mine while it pays and GPUs run jobs or idle%s", moreOrLess(s.GetGainMicroPerHour(), cur), assumed)
+		l.Add("gain", "%s than the baseline, where ASICs mine while it pays and GPUs run jobs or idle%s", moreOrLess(s.GetGainMicroPerHour(), cur), assumed)
 	}
 }
 

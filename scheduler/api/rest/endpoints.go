@@ -65,7 +65,7 @@ func methodOf(operationID string) protoreflect.MethodDescriptor {
 // wildcardReplacer turns the gateway's patterns into OpenAPI paths, for example {id=*} into {id}.
 var wildcardReplacer = strings.NewReplacer("=**}", "}", "=*}", "}")
 
-// gatewayMiddleware validates a request's parameters. It answers requests for CSV and plain logs itself,
+// gatewayMiddleware validates a request's parameters. It answers requests for CSV, plain logs and archives itself,
 // and passes the others to the gateway.
 func (h *Handler) gatewayMiddleware(next runtime.HandlerFunc) runtime.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request, pathParams map[string]string) {
@@ -82,6 +82,8 @@ func (h *Handler) gatewayMiddleware(next runtime.HandlerFunc) runtime.HandlerFun
 			err = workload.Errorf(workload.Invalid, "table: only CSV has tables").Hint("ask with format=csv")
 		case e.OperationID == logsOperation && q.Get(plainParameter) == "true":
 			err = h.servePlainLog(w, r, e, pathParams)
+		case e.OperationID == filesOperation && q.Get(plainParameter) == "true":
+			err = h.servePlainFiles(w, r, e, pathParams)
 		default:
 			next(w, r, pathParams)
 		}

@@ -48,6 +48,11 @@ func describeResponse(verb string, op, definitions object) {
 		definitions[line] = object{"type": "object", "description": "One line of the stream. It has a result, or the error that ends the stream.", "properties": schema["properties"]}
 		success["schema"], success["description"] = object{"$ref": definitionsPrefix + line}, "A stream with one JSON object a line."
 		op["produces"] = []string{gateway.StreamType}
+		if id == filesOperation {
+			op["produces"] = []string{gateway.StreamType, tarType}
+			list = append(list, object{"name": plainParameter, "in": "query", "type": "boolean",
+				"description": "the tar archive itself; an archive that breaks off aborts the connection"})
+		}
 		if id == logsOperation {
 			op["produces"] = []string{gateway.StreamType, "text/plain"}
 			list = append(list, object{"name": plainParameter, "in": "query", "type": "boolean", "description": "the text as the job wrote it; a log that breaks off aborts the connection"})

@@ -131,6 +131,7 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Operator/RevokeToken":  {Admin},
 
 	"/sluice.v1.Operator/ApplyService":  submitters, // Only an admin may lend.
+	"/sluice.v1.Operator/ScaleService":  submitters,
 	"/sluice.v1.Operator/DeleteService": submitters,
 	"/sluice.v1.Operator/ListServices":  readers,
 	"/sluice.v1.Operator/GetService":    readers,

@@ -53,7 +53,7 @@ func (l *Limits) TakeShare(share, what, key string, limit int) (release func(), 
 // These methods write to the log, whose history and memory of requests all tenants share. Those that stop
 // work count apart, so that a tenant that has used up its changes can still stop its jobs.
 var (
-	changingMethods = []string{"SubmitJob", "HoldJob", "ReleaseJob", "RequeueJob", "UpdateJob", "ExecJob", "ReadJobFiles", "WriteJobFiles", "ApplyService", "SetSecret", "DeleteSecret"}
+	changingMethods = []string{"SubmitJob", "HoldJob", "ReleaseJob", "RequeueJob", "UpdateJob", "ExecJob", "ReadJobFiles", "WriteJobFiles", "ApplyService", "ScaleService", "SetSecret", "DeleteSecret"}
 	stoppingMethods = []string{"CancelJob", "SignalJob", "DeleteService"}
 )
 

@@ -138,8 +138,8 @@ func incidentNotice(i incident.Incident) notify.Notice {
 	if i.Kind.Critical() {
 		n.About = notify.Critical
 	}
-	if i.Command != "" {
-		n.Next = i.Command
+	if i.Step.Command != "" {
+		n.Next = i.Step.Command
 	}
 	return n
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -92,7 +93,7 @@ func (o *outage) describe() Incident {
 	if len(o.nodes) > 1 {
 		where = display.Count(len(o.nodes), "node")
 	}
-	i.What, i.Command = FormatDevices(i.Devices), getDocument(i.Document)
+	i.What, i.Step = FormatDevices(i.Devices), getDocument(i.Document)
 	switch a.Cause {
 	case market.PoolUnreachable:
 		i.Text = fmt.Sprintf("Pool %s cannot be reached from %s: %s", a.Pool, where, a.Detail)
@@ -109,7 +110,7 @@ func (o *outage) describe() Incident {
 	}
 	i.Text += clause(len(i.Devices)-o.resting, "does other work", "do other work") + clause(o.resting, "rests", "rest")
 	if a.Pool != "" {
-		i.What, i.Command = string(a.Pool), "sluice pool check "+string(a.Pool)
+		i.What, i.Step = string(a.Pool), nextstep.Shell("sluice pool check "+string(a.Pool))
 	}
 	if len(o.nodes) > 1 {
 		i.Node, i.Devices = "", nil

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -33,12 +34,13 @@ const (
 // fault is what is wrong with one device. Devices of one node with the same kind and
 // cause make one incident.
 type fault struct {
-	kind          Kind
-	code          string
-	cause         string
-	text          string
-	next, command string
-	cost          workload.Rate // or one of those below
+	kind  Kind
+	code  string
+	cause string
+	text  string
+	next  string
+	step  nextstep.Step
+	cost  workload.Rate // or one of those below
 }
 
 // payoutCode is the fault of a device whose miner was to pay, or paid, somebody else than it
@@ -114,7 +116,7 @@ func (l *list) findDeviceFaults() {
 		if !known {
 			at[k] = len(l.found)
 			l.add(Incident{Key: k, Kind: x.f.kind, Code: x.f.code, Place: placeOf(x.d), Node: x.d.Node, Devices: []workload.DeviceID{x.d.ID},
-				Text: x.f.text, Cost: cost, Next: x.f.next, Command: x.f.command})
+				Text: x.f.text, Cost: cost, Next: x.f.next, Step: x.f.step})
 			continue
 		}
 		i := &l.found[n]
@@ -149,8 +151,8 @@ func placeOf(d state.Device) Place { return Place{d.Site, d.Hall, d.Rack} }
 // fault says what is wrong with a device that is heard; its kind is empty where nothing
 // is. To be parked is nothing wrong, nor is to be on the way.
 func (l *list) fault(d state.Device) fault {
-	explain := "sluice explain gpu " + string(d.ID)
-	f := fault{cost: idle, command: explain}
+	explain := nextstep.ExplainDevice.On(string(d.ID))
+	f := fault{cost: idle, step: explain}
 	lasts := l.Now - d.Since
 	switch {
 	case d.Use.Kind == workload.Offline:
@@ -158,11 +160,11 @@ func (l *list) fault(d state.Device) fault {
 			return fault{}
 		}
 		f.kind, f.code, f.text = Offline, "OFFLINE", "Its node no longer lists it"
-		f.next, f.command = "check its power and cables; if it was removed: sluice gpu forget "+string(d.ID), "sluice node show "+string(d.Node)
+		f.next, f.step = "check its power and cables; if it was removed: sluice gpu forget "+string(d.ID), nextstep.ShowNode.On(string(d.Node))
 	case d.Code == payoutCode && d.Use.Kind != workload.Training:
 		f.kind, f.code, f.cause = Payout, "PAYOUT", d.Code
 		f.text = "Its miner was set to pay somebody else: " + strings.Join(strings.Fields(d.Note), " ")
-		f.next, f.command = "find the change to the wallet, pool or miner; if the change was right, sign it; if nothing changed, replace the miner", "sluice audit list --from 24h"
+		f.next, f.step = "find the change to the wallet, pool or miner; if the change was right, sign it; if nothing changed, replace the miner", nextstep.ListChanges.On("")
 	case blamesPool(d) && d.Usable() && d.Defies.Cause == "":
 		return fault{}
 	case d.NeedsAttention(l.Wall):
@@ -171,7 +173,7 @@ func (l *list) fault(d state.Device) fault {
 	case d.Failed == nil && l.isCrashLooping(d):
 		return l.loop(d, f)
 	case d.Health == workload.InQuarantine:
-		f.kind, f.next, f.command = Quarantined, "repair it, then release it", "sluice gpu release "+string(d.ID)
+		f.kind, f.next, f.step = Quarantined, "repair it, then release it", nextstep.ReleaseDevice.On(string(d.ID))
 	case d.Code == "mig" && d.HasInstances(): // its instances work in its place
 		return fault{}
 	case d.Health == workload.Failing:
@@ -220,7 +222,7 @@ func healthText(d state.Device) string {
 func (l *list) failure(d state.Device) fault {
 	why := d.Failed.Reason(d.Failures)
 	f := fault{kind: CrashLoop, code: string(why.Code), cause: d.Failed.Miner, text: FailureText(d, d.Failed), cost: idle}
-	f.next, f.command = FailureNext(d, d.Failed)
+	f.next, f.step = failureNext(d, d.Failed)
 	switch why.Code {
 	case workload.CodeLoginRefused:
 		f.kind, f.cause = LoginRefused, ""
@@ -328,14 +330,14 @@ func (l *list) findNodeFaults() {
 			}
 			i.Key, i.Kind, i.Code = key(NotHeard, string(id)), NotHeard, string(workload.CodeSilent)
 			i.Text = fmt.Sprintf("Node %s is silent; its %s may still follow the last orders", id, display.Count(len(n.Devices), "device"))
-			i.Next, i.Command = "check its agent and its network; if it is powered off, fence it", "sluice node fence "+string(id)
+			i.Next, i.Step = "check its agent and its network; if it is powered off, fence it", nextstep.FenceNode.On(string(id))
 			i.Cost = l.worth.sum(n.Devices, l.standsStill)
 			l.add(i)
 			continue
 		case "fenced":
 			i.Key, i.Kind, i.Code = key(Fenced, string(id)), Fenced, string(workload.CodeFenced)
 			i.Text = fmt.Sprintf("Node %s is powered off, as %s said; its %s are used again after it has booted", id, n.FencedBy, display.Count(len(n.Devices), "device"))
-			i.Next, i.Command = "boot it, or reboot it if it still runs", "sluice node show "+string(id)
+			i.Next, i.Step = "boot it, or reboot it if it still runs", nextstep.ShowNode.On(string(id))
 			i.Cost = l.worth.sum(n.Devices, func(state.Device) bool { return true })
 			l.add(i)
 			continue
@@ -344,7 +346,7 @@ func (l *list) findNodeFaults() {
 			if driverFails(s) {
 				l.add(Incident{Key: key(Driver, string(id), s.Driver), Kind: Driver, Code: "DRIVER_" + strings.ToUpper(strings.ReplaceAll(string(s.State), "-", "_")), Place: i.Place, Node: id,
 					What: string(id) + " " + s.Driver, Text: fmt.Sprintf("Driver %s on %s is %s: %s", s.Driver, id, s.State, s.Text), Cost: Unpriced,
-					Next: s.Next, Command: "sluice node show " + string(id)})
+					Next: s.Next, Step: nextstep.ShowNode.On(string(id))})
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -49,20 +50,25 @@ func FailureText(d state.Device, f *state.Failure) string {
 // steadyRun is the run time after which a miner's command line counts as correct.
 const steadyRun = 60_000
 
-// FailureNext returns what a person can do about a failure, and a command that helps, if any.
-func FailureNext(d state.Device, f *state.Failure) (next, command string) {
-	entry := "sluice policy get Miner/" + f.Miner
+// FailureStep returns what a person can do about a failure.
+func FailureStep(d state.Device, f *state.Failure) nextstep.Step {
+	advice, step := failureNext(d, f)
+	return step.Saying("%s", advice)
+}
+
+func failureNext(d state.Device, f *state.Failure) (advice string, step nextstep.Step) {
+	entry := nextstep.ShowPolicy.On("Miner/" + f.Miner)
 	switch {
 	case f.Refused == workload.LoginRefused:
-		return fmt.Sprintf("add its login to the --miner-logins file of the agent on %s, then restart that agent", d.Node), ""
+		return fmt.Sprintf("add its login to the --miner-logins file of the agent on %s, then restart that agent", d.Node), nextstep.Step{}
 	case f.Refused != "":
-		return fmt.Sprintf("enable the device's API with its maker's tool, then restart the agent on %s", d.Node), ""
+		return fmt.Sprintf("enable the device's API with its maker's tool, then restart the agent on %s", d.Node), nextstep.Step{}
 	case f.Kind == state.EventStartFailed:
 		return fmt.Sprintf("check that %s can run the miner's program", d.Node), entry
 	case f.Cause == "oom" || SignalName(f.Code) == "SIGKILL":
-		return fmt.Sprintf("check the kernel log of %s for a lack of memory", d.Node), ""
+		return fmt.Sprintf("check the kernel log of %s for a lack of memory", d.Node), nextstep.Step{}
 	case f.Ran >= steadyRun:
-		return fmt.Sprintf("check the kernel log of %s for faults of the device or its driver", d.Node), ""
+		return fmt.Sprintf("check the kernel log of %s for faults of the device or its driver", d.Node), nextstep.Step{}
 	}
 	return "compare its output with its arguments", entry
 }

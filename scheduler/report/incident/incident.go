@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -97,9 +98,21 @@ type Incident struct {
 	Since    workload.Instant
 	Cost     workload.Rate // or Unpriced
 	Next     string        // what a person can do
-	Command  string        // It is a command that helps, and may be empty.
+	Step     nextstep.Step // It helps with Next, and may be empty.
 	// Log holds the log's record of the incident, with its owner.
 	Log state.Incident
+}
+
+// Steps lists what a person can do. A repair of hardware begins with a drain.
+func (i Incident) Steps(v *state.View) (steps []nextstep.Step) {
+	if i.Step.Command != "" {
+		steps = append(steps, i.Step)
+	}
+	needsRepair := i.Kind == Degraded || i.Kind == Failing || i.Kind == Quarantined
+	if n, known := v.Nodes.Get(i.Node); known && needsRepair && n.Drain == nil {
+		steps = append(steps, nextstep.DrainNode.On(string(i.Node)))
+	}
+	return steps
 }
 
 // Place names a site, a hall of it or a rack, by leaving out what is below.

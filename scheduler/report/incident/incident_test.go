@@ -233,8 +233,8 @@ func TestWhatIsBroken(t *testing.T) {
 			}
 			for n, i := range got {
 				part := strings.Split(want[n], "|")
-				if head := fmt.Sprintf("%s %d %s", i.Key, i.Cost, i.What); head != part[0] || !strings.Contains(i.Text, part[1]) || !strings.Contains(i.Command, part[2]) {
-					t.Errorf("%s|%s|%s\nwant %s", head, i.Text, i.Command, want[n])
+				if head := fmt.Sprintf("%s %d %s", i.Key, i.Cost, i.What); head != part[0] || !strings.Contains(i.Text, part[1]) || !strings.Contains(i.Step.Command, part[2]) {
+					t.Errorf("%s|%s|%s\nwant %s", head, i.Text, i.Step.Command, want[n])
 				}
 				if i.Next == "" || i.Code == "" || !slices.Contains(Kinds, i.Kind) {
 					t.Errorf("%+v lacks something", i)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -40,7 +41,7 @@ func (l *list) findMaintenanceFaults() {
 		if h, ok := hidden[i.Node]; ok && i.Key == key(Driver, string(i.Node), l.View.Devices.At(h.Devices[0]).Driver) {
 			l.found[n].Devices, l.found[n].Cost, told[h.Key] = h.Devices, h.Cost, true
 			if i.Code == "DRIVER_MISMATCH" {
-				l.found[n].Command = "sluice node drain " + string(i.Node) + " --reboot"
+				l.found[n].Step = nextstep.RebootNode.On(string(i.Node))
 			}
 		}
 	}
@@ -76,7 +77,7 @@ func (l *list) expected(i Incident) bool {
 
 func (l *list) maintenance(n state.Node, i Incident) {
 	d := n.Drain
-	i.Key, i.Kind, i.Command = key(Maintenance, string(n.ID)), Maintenance, "sluice node show "+string(n.ID)
+	i.Key, i.Kind, i.Step = key(Maintenance, string(n.ID)), Maintenance, nextstep.ShowNode.On(string(n.ID))
 	switch limit := overdue[d.Step]; {
 	case d.Step == workload.StepFailed:
 		i.Code, i.Text = "MAINTENANCE_FAILED", fmt.Sprintf("The maintenance of node %s failed, and it stays drained: %s", n.ID, d.Text)
@@ -105,7 +106,7 @@ func (l *list) failsJobs(v state.Verdict, i Incident) {
 	if v.Until != 0 {
 		i.Text += " until " + v.Until.Time().UTC().Format("15:04Z")
 	}
-	i.Next, i.Command = "read the logs of these jobs and repair the node, then resume or reboot it", "sluice node resume "+string(i.Node)
+	i.Next, i.Step = "read the logs of these jobs and repair the node, then resume or reboot it", nextstep.ResumeNode.On(string(i.Node))
 	l.add(i)
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -20,7 +21,7 @@ func (l *list) lacksProfile(d state.Device) bool {
 
 // unknownModel is the fault of a device for which Sluice knows too little to decide.
 func (l *list) unknownModel(d state.Device) fault {
-	f := fault{kind: UnknownModel, code: string(workload.CodeNoProfile), cause: string(d.Model), cost: Unpriced, command: "sluice explain gpu " + string(d.ID)}
+	f := fault{kind: UnknownModel, code: string(workload.CodeNoProfile), cause: string(d.Model), cost: Unpriced, step: nextstep.ExplainDevice.On(string(d.ID))}
 	rate, hashrate := "", "RATE"
 	if l.Sample != nil {
 		if s := l.Sample(d); s.Hashrate > 0 {

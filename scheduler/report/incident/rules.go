@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -19,15 +20,15 @@ func (l *list) findLostServers() {
 	if l.Leader == "" {
 		l.add(Incident{Key: key(NoLeader), Kind: NoLeader, Code: "NO_LEADER", What: "servers", Cost: Unpriced,
 			Text: "No server leads: nothing is decided, and nodes follow their last orders",
-			Next: "start servers until a majority of them reach one another; if most are gone for good: docs/admin/recovery.md", Command: "sluice doctor"})
+			Next: "start servers until a majority of them reach one another; if most are gone for good: docs/admin/recovery.md", Step: nextstep.Shell("sluice doctor")})
 	}
 	for _, id := range l.Lost {
 		l.add(Incident{Key: key(ServerLost, id), Kind: ServerLost, Code: "SERVER_LOST", What: id, Text: "Server " + id + " is unreachable",
-			Next: "start it, or remove it if it is gone for good", Command: "sluice cluster members"})
+			Next: "start it, or remove it if it is gone for good", Step: nextstep.Shell("sluice cluster members")})
 	}
 	if l.Backup.Fails() {
 		l.add(Incident{Key: key(BackupFailing), Kind: BackupFailing, Code: "BACKUP_FAILING", What: "backups", Text: "The scheduled backup fails: " + l.Backup.Text,
-			Next: cmp.Or(l.Backup.Next, "check the destination of the backups"), Command: "sluice doctor"})
+			Next: cmp.Or(l.Backup.Next, "check the destination of the backups"), Step: nextstep.Shell("sluice doctor")})
 	}
 }
 
@@ -46,7 +47,7 @@ func (l *list) findOverCap() {
 			text += fmt.Sprintf("; %s of it is an estimate for silent nodes", workload.FormatWatts(d.Silent))
 		}
 		l.add(Incident{Key: key(OverCap, parts...), Kind: OverCap, Code: "OVER_CAP", Place: d.Place, What: strings.Join(parts, " / "), Text: text, Since: d.Since,
-			Cost: l.excess(d), Next: next, Command: command})
+			Cost: l.excess(d), Next: next, Step: nextstep.Shell(command)})
 	}
 }
 
@@ -77,11 +78,11 @@ func (l *list) findMissedTargets() {
 			doc.Kind, id = t.Kind, "coin."+t.Name
 		}
 		l.add(Incident{Key: key(TargetMissed, id), Kind: TargetMissed, Code: t.Code, Document: doc, What: t.Name, Text: string(doc.Kind) + " " + t.Name + " " + t.Text, Cost: t.Cost,
-			Next: cmp.Or(t.Next, "remove the limit that blocks it, or lower its goal"), Command: getDocument(doc)})
+			Next: cmp.Or(t.Next, "remove the limit that blocks it, or lower its goal"), Step: getDocument(doc)})
 	}
 }
 
-func getDocument(k config.Key) string { return "sluice policy get " + k.String() }
+func getDocument(k config.Key) nextstep.Step { return nextstep.ShowPolicy.On(k.String()) }
 
 // findFeedFaults finds feeds that cannot be read, or whose last value is too old to use.
 func (l *list) findFeedFaults() {
@@ -107,7 +108,7 @@ func (l *list) findFeedFaults() {
 		doc := config.Key{Kind: config.KindFeed, Name: d.Name}
 		// One key for both: what cannot be read is late after a while.
 		i := Incident{Key: key("feed", d.Name), Kind: FeedUnreadable, Code: "FEED_UNREADABLE", Document: doc, What: d.Name, Cost: Unpriced,
-			Next: "check its source", Command: getDocument(doc)}
+			Next: "check its source", Step: getDocument(doc)}
 		last := "it has no value yet"
 		if seen {
 			last = "its last value is " + workload.FormatSpan(l.Now.Sub(q.At)) + " old"
@@ -161,7 +162,7 @@ func (l *list) unstarted() workload.Rate {
 func (l *list) findPolicyFaults() {
 	if l.Store.Fails() {
 		next := cmp.Or(l.Store.Next, "check etcd")
-		l.add(Incident{Key: key(PolicyStore), Kind: PolicyStore, Code: "POLICY_STORE", What: "policy store", Cost: Unpriced, Next: next, Command: "sluice doctor",
+		l.add(Incident{Key: key(PolicyStore), Kind: PolicyStore, Code: "POLICY_STORE", What: "policy store", Cost: Unpriced, Next: next, Step: nextstep.Shell("sluice doctor"),
 			Text: fmt.Sprintf("The leader cannot follow the policy store, so revision %d stays in force: %s", l.View.Edition().Number(), l.Store.Text)})
 	}
 	issues := map[config.Key]config.Issue{}
@@ -174,7 +175,7 @@ func (l *list) findPolicyFaults() {
 			next = "correct it and apply it again"
 		}
 		l.add(Incident{Key: key(PolicyInvalid, string(doc.Kind), doc.Name), Kind: PolicyInvalid, Code: "POLICY_INVALID", Document: doc, What: doc.String(), Cost: Unpriced,
-			Text: "Stored, but not in force: " + issues[doc].String(), Next: next, Command: getDocument(doc)})
+			Text: "Stored, but not in force: " + issues[doc].String(), Next: next, Step: getDocument(doc)})
 	}
 }
 
@@ -204,7 +205,7 @@ func (l *list) findUnheardOrders() {
 		doc := config.Key{Kind: d.Kind, Name: d.Name}
 		l.add(Incident{Key: key(OrderUnheard, d.Name), Kind: OrderUnheard, Code: "ORDER_UNHEARD", Place: placeOf(deaf[0]), Node: deaf[0].Node, Document: doc, What: doc.String(), Cost: Unpriced,
 			Text: fmt.Sprintf("The order to %s has not reached %s on %s, because of lost contact", o.Use, display.Count(len(deaf), "device"), on),
-			Next: "check the node; it obeys once it reconnects", Command: "sluice node show " + nodes[0]})
+			Next: "check the node; it obeys once it reconnects", Step: nextstep.ShowNode.On(nodes[0])})
 	}
 }
 

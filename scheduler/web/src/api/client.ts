@@ -142,6 +142,26 @@ export const api = {
   checkJob: (document: string) => post(v1.SubmitJobResponse, 'jobs', document, { file: 'job.yaml', dry_run: true, expected: true }),
   priceJob: (document: string) => post(v1.JobPrice, 'plan/job', document, { file: 'job.yaml' }),
   cancel: (id: string) => post(v1.Job, `jobs/${encodeURIComponent(id)}/cancel`, undefined),
+  hold: (id: string) => post(v1.Job, `jobs/${encodeURIComponent(id)}/hold`, undefined),
+  release: (id: string) => post(v1.Job, `jobs/${encodeURIComponent(id)}/release`, undefined),
+  requeue: (id: string, hold: boolean) => post(v1.Job, `jobs/${encodeURIComponent(id)}/requeue`, undefined, { hold }),
+  updateJob: (id: string, change: Partial<v1.UpdateJobRequest>) => post(v1.Job, `jobs/${encodeURIComponent(id)}/update`, change),
+  jobFiles: async (id: string, q: Partial<v1.ReadJobFilesRequest>, signal: AbortSignal) => {
+    const res = await open(address(`jobs/${encodeURIComponent(id)}/files`, { ...q, plain: true }), { signal });
+    return res.blob().catch(() => {
+      throw new ApiError(0, '', 'unavailable', 'the download broke off', 'try again; sluice job cp copies more than a browser can hold');
+    });
+  },
+  drain: (node: string, terms: { reason: string; reboot: boolean; within_ms?: number }) =>
+    post({}, 'nodes/drain', { nodes: [node], ...terms }),
+  resume: (node: string, reason: string) => post({}, 'nodes/resume', { nodes: [node], reason }),
+  fence: (node: string) => post({}, `nodes/${encodeURIComponent(node)}/fence`, {}),
+  releaseDevice: (device: string, because: string) => post({}, 'gpus/release', { device, because }),
+  applyService: (document: string, dry_run = false) =>
+    post(v1.ApplyServiceResponse, 'services', document, { file: 'service.yaml', dry_run }),
+  scaleService: (tenant: string, name: string, to: Partial<v1.ScaleServiceRequest>) =>
+    post(v1.ApplyServiceResponse, `services/${encodeURIComponent(name)}/scale`, { ...to, tenant }),
+  deleteService: (tenant: string, name: string) => post(v1.Service, `services/${encodeURIComponent(name)}/delete`, undefined, { tenant }),
   planPolicy: ({ document, ...rest }: Edit) => post(v1.PolicyPlan, 'policies/plan', document, rest),
   proposals: (id: string, s?: AbortSignal) => get(v1.ListProposalsResponse, 'policies/proposals', { id }, s),
   judgeProposal: (id: string, digest: string, reject: boolean, why: string) => post(v1.ApplyPolicyResponse, 'policies/proposals/judge', { id, digest, reject, why }),

@@ -1,13 +1,14 @@
 import { useCallback } from 'react';
-import { keepPreviousData, QueryClient, queryOptions, useQuery } from '@tanstack/react-query';
+import { keepPreviousData, QueryClient, queryOptions, useQueries, useQuery } from '@tanstack/react-query';
 import { moneyOf } from '../fmt/books';
 import type { ChangeSearch } from '../fmt/change';
+import { type Curve, curveOf, joinCurves } from '../fmt/curve';
 import { soon } from '../fmt/past';
 import { DAY, dayOf, HOUR, type Span } from '../fmt/view';
 import { api, ApiError, type BooksQuery, type JobQuery } from './client';
 import { probe } from './contact';
 import { progressOf } from './log';
-import type { FleetPast, FleetRow, ListCallsRequest } from './types';
+import type { Attempt, FleetPast, FleetRow, ListCallsRequest } from './types';
 
 export const client = new QueryClient({
   defaultOptions: {
@@ -40,6 +41,7 @@ export const useProbe = () => useQuery({
 export const useTenants = (enabled: boolean) =>
   useQuery({ queryKey: ['tenants'], queryFn: ({ signal }) => api.jobs({ all: true, counts: true, limit: 1 }, signal).then((r) => Object.keys(r.tenants).sort()), enabled, refetchInterval: 60e3 });
 export const useNodes = () => useQuery({ queryKey: ['nodes'], queryFn: ({ signal }) => api.nodes(signal) });
+export const useNodeDevices = (node: string) => useQuery({ queryKey: ['nodes', node], queryFn: ({ signal }) => api.gpus(signal, node) });
 /** Ten thousand devices are megabytes: their page asks by the clock, not at each event. */
 export const useDevices = () => useQuery({ queryKey: ['devices'], queryFn: ({ signal }) => api.gpus(signal), refetchInterval: (q) => ((q.state.data?.length ?? 0) > 2000 ? 30e3 : 10e3) });
 export const useFleet = (nodes: string[]) => useQuery(fleet(nodes));
@@ -56,8 +58,20 @@ export const useJobs = (query: JobQuery, enabled = true) => useQuery({ queryKey:
 export const useJobAhead = (id: string, live: boolean) => useQuery({
   queryKey: ['job', id, 'ahead'], queryFn: ({ signal }) => api.jobs({ ids: [id], all: true, expected: live, spent: true }, signal).then((r) => r.jobs[0] ?? null), refetchInterval: live ? 20e3 : false, placeholderData: undefined,
 });
-export const useProgress = (id: string, attempt: number, live: boolean) => useQuery({
-  queryKey: ['job', id, 'progress', attempt], queryFn: ({ signal }) => progressOf(id, attempt, signal), enabled: attempt > 0, refetchInterval: live ? 10e3 : false, placeholderData: undefined, retry: false,
+const joined = (results: { data?: Curve }[]) => joinCurves(results.map((r) => r.data));
+/** The chart covers so many attempts, because each costs a request to a node. */
+const chartedAttempts = 20;
+/** useCurve joins the progress of a job's attempts. Only the running attempt is read again. */
+export const useCurve = (id: string, attempts: Attempt[]) => useQueries({
+  queries: attempts.filter((a) => a.started_ms > 0).slice(-chartedAttempts).map((a) => queryOptions({
+    queryKey: ['progress', id, a.number, a.ended_ms],
+    queryFn: ({ signal }) => progressOf(id, a.number, signal).then(curveOf),
+    refetchInterval: a.ended_ms ? false : 10e3,
+    staleTime: a.ended_ms ? Infinity : 500,
+    placeholderData: undefined,
+    retry: false,
+  })),
+  combine: joined,
 });
 export const useMoney = (hours: number, enabled = true) => useQuery({ queryKey: ['money', hours], queryFn: ({ signal }) => api.money(hours, signal), enabled });
 /** Books are of hours that are over: they are asked for by the clock, not at each event. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { bounds, curveOf, endsAt, learning } from './curve';
+import { bounds, curveOf, endsAt, joinCurves, learning } from './curve';
 
 const points = (f: (i: number) => number, n = 200) => Array.from({ length: n }, (_, i) => ({ step: i, loss: f(i) }));
 
@@ -30,4 +30,12 @@ describe('a curve of losses', () => {
     expect(endsAt(1000, 1000, 0, 1000, 6000)).toBe(0);
     expect(endsAt(0, 1000, 0, 1000, 6000)).toBe(0);
   });
+});
+
+it('joins attempts, and drops the steps that a preemption lost', () => {
+  const attempt = (first: number, ...losses: number[]) =>
+    curveOf(losses.map((loss, i) => JSON.stringify({ step: first + i, loss })).join('\n'));
+  const curve = joinCurves([attempt(1, 0.36, 0.1, 0.02), undefined, attempt(0), attempt(3, 0.01, 0.01)]);
+  expect(curve?.points.map((p) => p.loss)).toEqual([0.36, 0.1, 0.01, 0.01]);
+  expect(curve?.first).toBe(3);
 });

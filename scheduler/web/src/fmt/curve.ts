@@ -23,6 +23,22 @@ export function curveOf(text: string): Curve {
   return c;
 }
 
+/**
+ * joinCurves joins the curves of attempts, oldest first. An attempt replaces the steps that it repeats.
+ * `first` stays that of the newest attempt, because the pace counts from its start.
+ */
+export function joinCurves(attempts: (Curve | undefined)[]): Curve | undefined {
+  const known = attempts.filter((c): c is Curve => c !== undefined && c.first >= 0);
+  if (!known.length) return undefined;
+  const all = known.reduce((before, c) => ({
+    ...c,
+    points: [...before.points.filter((p) => p.step < c.first), ...c.points],
+    saves: [...before.saves.filter((step) => step < c.first), ...c.saves],
+    steps: c.steps || before.steps,
+  }));
+  return { ...all, first: attempts.at(-1)?.first ?? -1 };
+}
+
 /** smooth is the mean of what lies around each point: a loss jumps from step to step. */
 export function smooth(points: Point[]): Point[] {
   const reach = Math.floor(points.length / 40);

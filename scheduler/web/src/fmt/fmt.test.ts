@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { csv } from './csv';
 import { bytes, digitsFor, energyText, fixed, hashrate, money, perKWh, power, rate, share, signed } from './number';
-import { capital, sentence, splitCommand } from './reason';
+import { capital, sentence } from './reason';
 import { countOf, inScope, rackOf, sum, tree } from './scope';
 import { clock, instant, offset, range, span, stamp, when } from './time';
 import { assignedOf, colourKey, optionText, packIds, parseUse, shortId, useText } from './use';
@@ -107,12 +107,6 @@ describe('reasons', () => {
     expect(sentence(null)).toBe('');
     expect(capital('')).toBe('');
   });
-  it.each([
-    ['bid 0.33 USD/GPU-h, which evicts job 9: sluice job update 17 --set value.bid=0.33', 'bid 0.33 USD/GPU-h, which evicts job 9', 'sluice job update 17 --set value.bid=0.33'],
-    ['wait for job 9 (`sluice job show 9`)', 'wait for job 9', 'sluice job show 9'],
-    ['sluice job show 9', '', 'sluice job show 9'],
-    ['add more devices', 'add more devices', ''],
-  ])('split the command off %s', (way, text, command) => expect(splitCommand(way)).toEqual({ text, command }));
 });
 
 describe('csv', () => {

@@ -7,6 +7,8 @@ const deeds = {
   SubmitJob: 'Submitting jobs needs the role submitter or operator.',
   CancelJob: 'Cancelling jobs needs the role submitter or operator.',
   TendDevices: 'Acting on devices needs the role operator.',
+  ApplyService: 'Creating services needs the role submitter or operator.',
+  DrainNodes: 'Draining and resuming nodes needs the role operator.',
   TakeIncident: 'Taking incidents needs the role operator.',
   IssueToken: 'Adding nodes needs the role admin.',
   CloseMonth: 'Closing months needs the role finance.',

@@ -1,11 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { changeText, loadText, serviceState } from './service';
+import { changeText, loadText } from './service';
 
 describe('a service', () => {
-  it('is ready only with all wanted replicas', () => {
-    const state = (wanted: number, ready: number, outdated = 0, max = 4) => serviceState({ wanted, ready, outdated, max });
-    expect([state(2, 2), state(2, 1), state(2, 0), state(2, 2, 1), state(0, 0), state(0, 0, 0, 0)]).toEqual(['READY', 'PARTIAL', 'UNREADY', 'UPDATING', 'IDLE', 'PAUSED']);
-  });
   it('tells an unknown load from none', () => {
     expect([loadText(-1, 'serve'), loadText(0, 'serve'), loadText(1, 'lend')]).toEqual(['not known', '0 requests', '1 GPU']);
   });

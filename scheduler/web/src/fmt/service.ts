@@ -3,13 +3,8 @@ import { count } from './number';
 
 export const serviceId = (s: Pick<Service, 'tenant' | 'name'>) => `${s.tenant}/${s.name}`;
 
-/** serviceState compares the ready replicas with the wanted ones. */
-export function serviceState(s: Pick<Service, 'wanted' | 'ready' | 'outdated' | 'max'> & Partial<Pick<Service, 'update_failed'>>): string {
-  if (s.wanted === 0 && s.ready === 0) return s.max === 0 ? 'PAUSED' : 'IDLE';
-  if (s.ready < s.wanted) return s.ready === 0 ? 'UNREADY' : 'PARTIAL';
-  if (s.update_failed) return 'ROLLED BACK';
-  return s.outdated ? 'UPDATING' : 'READY';
-}
+export const rangeText = ({ min, max }: Pick<Service, 'min' | 'max'>): string =>
+  `${min === max ? max : `${min}–${max}`} ${max === 1 ? 'replica' : 'replicas'}`;
 
 /** loadText never shows an unknown load as zero. */
 export function loadText(load: number, kind: string): string {

@@ -84,7 +84,7 @@ function Place({ all, scope, s }: { all: FleetRow[]; scope: string; s: Status })
         {list.length && booked && s.sites.length ? <CurtailButton /> : null}
         {!scope && (!adding || !all.length) ? <Act barred={adding} onClick={() => ask('node')}>Add a node…</Act> : null}
       </div>
-      {asking === 'node' && !adding && power.data ? <AddNode zones={power.data.zones} /> : null}
+      {asking === 'node' && !adding && power.data ? <AddNode /> : null}
       {list.length === 0 && broken?.length ? <section className="card" style={{ marginBottom: 14 }}>{needs}</section> : null}
       {list.length === 0 ? (
         <section className="card"><p className="note">{all.length ? `No device is at ${scope}.` : `No node has joined yet. ${adding ? 'An administrator adds a node here, or with: sluice token node NAME' : '“Add a node…” makes the command to run on it.'}`}</p></section>

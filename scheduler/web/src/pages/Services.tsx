@@ -1,31 +1,45 @@
+import { useState } from 'react';
+import { Button } from '@mantine/core';
 import { Link, useSearch } from '@tanstack/react-router';
-import { useService, useServices, useStatus } from '../api/queries';
+import { useCaller, useService, useServices, useStatus } from '../api/queries';
 import type { Replica, Service } from '../api/types';
 import { amount, count, digitsOfBooks, perGpuHour, rate } from '../fmt/number';
-import { changeText, loadText, revisionText, serviceId, serviceState } from '../fmt/service';
+import { barred } from '../fmt/rights';
+import { changeText, loadText, rangeText, revisionText, serviceId } from '../fmt/service';
 import { when } from '../fmt/time';
 import { zoneOf } from '../fmt/zone';
-import { Card, Code, Command, Fail, Pending, State } from '../parts/bits';
+import { useLayer } from '../parts/address';
+import { Card, Code, Fail, Pending, State } from '../parts/bits';
 import { Loading } from '../parts/known';
+import { Act } from '../parts/Layer';
+import { CreateService, ServiceActions } from '../parts/ServiceDialogs';
+
+const newestChanges = 3;
 
 /** Services answers whether each service has the replicas that it wants, what they earn, and why their number changed. */
 export function Services() {
   const { name, tenant } = useSearch({ from: '/services' });
   const status = useStatus();
   const q = useServices();
+  const [asking, ask] = useLayer('ask');
+  const creating = barred(useCaller().data, 'ApplyService');
   if (!status.data || !q.data) return <Pending error={status.error ?? q.error} />;
   const own = status.data.tenants.length > 0; // A tenant's people have no bar to undo a choice of tenant.
   const list = q.data.services.filter((s) => own || !tenant || s.tenant === tenant);
   const chosen = name ? list.find((s) => serviceId(s) === name) : list.at(0);
   return (
     <div className="main">
-      <div className="hd"><h1>Services</h1></div>
+      <div className="hd">
+        <h1>Services</h1>
+        <span className="grow" />
+        <Act barred={creating} onClick={() => ask('service')}>New service…</Act>
+      </div>
+      {asking === 'service' ? <CreateService currency={status.data.currency} /> : null}
       <div className="stackv">
         <Card title="Services" sub="jobs without end, whose number follows demand" asks="services" command="sluice service list">
           {list.length ? <ServiceTable list={list} chosen={chosen} /> : (
             <div className="pad stackv">
-              <p className="sec">{tenant && !own ? `Tenant ${tenant} has no service.` : 'There is no service yet.'} A service serves a model, or lends nodes to Kubernetes or Slurm. Start from an example:</p>
-              <Command>sluice example services/vllm.yaml</Command>
+              <p className="sec">{tenant && !own ? `Tenant ${tenant} has no service.` : 'There is no service yet.'} A service serves a model, or lends nodes to Kubernetes or Slurm.</p>
             </div>
           )}
           {name && !chosen ? <p className="note" role="status">The service {name} is not in this list.</p> : null}
@@ -41,12 +55,12 @@ function ServiceTable({ list, chosen }: { list: Service[]; chosen: Service | und
     <div className="scroll">
       <table className="rows">
         <thead>
-          <tr><th>State</th><th>Service</th><th className="num">Ready of wanted</th><th>Load</th><th className="num">Earns</th><th>Reason</th></tr>
+          <tr><th>State</th><th>Service</th><th className="num">Ready of wanted</th><th>Load</th><th className="num">Revenue</th><th>Reason</th></tr>
         </thead>
         <tbody>
           {list.map((s) => (
             <tr key={serviceId(s)}>
-              <td><State>{serviceState(s)}</State></td>
+              <td><State>{s.state.replace('-', ' ')}</State></td>
               <td className="nw">
                 <Link className={s === chosen ? 'b' : undefined} to="/services" search={{ name: serviceId(s) }}>{s.name}</Link>
                 <span className="mut"> {s.tenant}{s.guest ? `, lends to ${s.guest}` : ''}</span>
@@ -65,15 +79,17 @@ function ServiceTable({ list, chosen }: { list: Service[]; chosen: Service | und
 
 function Details({ of, now, zone }: { of: Service; now: number; zone: string }) {
   const q = useService(of.tenant, of.name);
+  const [allChanges, showAllChanges] = useState(false);
   const s = q.data;
   if (!s) return q.error ? <Fail error={q.error} /> : <Loading />;
   const id = serviceId(s);
   const booked = (micro: number) => amount(micro, s.currency, digitsOfBooks(micro));
   return (
     <>
-      <Card title={`Replicas of ${s.name}`} sub={`${s.min} to ${s.max}, at ${perGpuHour(s.bid_micro_per_hour, s.currency)}`} asks="services" command={`sluice service show ${id}`}>
+      <Card title={`Replicas of ${s.name}`} sub={`${rangeText(s)}, at ${perGpuHour(s.bid_micro_per_hour, s.currency)}`}
+        tools={<ServiceActions service={s} />} asks="services" command={`sluice service show ${id}`}>
         {s.update_failed ? <p className="note" role="status">{s.update_failed}</p> : null}
-        {s.withheld ? null : <p className="note">The replicas that the cluster remembers have earned <b>{booked(s.earned_micro)}</b>. Their energy cost {booked(s.energy_micro)}.</p>}
+        {s.withheld ? null : <p className="note">The replicas that the cluster remembers brought a revenue of <b>{booked(s.earned_micro)}</b>. Their energy cost {booked(s.energy_micro)}.</p>}
         {s.replicas.length ? (
           <div className="scroll">
             <table className="rows">
@@ -89,7 +105,7 @@ function Details({ of, now, zone }: { of: Service; now: number; zone: string }) 
             <table className="rows">
               <thead><tr><th>Time</th><th>Change</th><th>Reason</th></tr></thead>
               <tbody>
-                {[...s.changes].reverse().map((c, i) => (
+                {s.changes.slice(allChanges ? 0 : -newestChanges).reverse().map((c, i) => (
                   <tr key={i}>
                     <td className="nw sec">{when(c.at_ms, now, zone, true)}</td>
                     <td className="nw">{changeText(c)}</td>
@@ -100,6 +116,11 @@ function Details({ of, now, zone }: { of: Service; now: number; zone: string }) 
             </table>
           </div>
         ) : <p className="note">The replicas have not changed yet.</p>}
+        <div className="rec" hidden={s.changes.length <= newestChanges}>
+          <Button size="compact-xs" aria-expanded={allChanges} onClick={() => showAllChanges(!allChanges)}>
+            {allChanges ? 'Show fewer' : `Show all ${s.changes.length}`}
+          </Button>
+        </div>
       </Card>
     </>
   );

@@ -8,12 +8,13 @@ import { span, when } from '../fmt/time';
 import { assignedOf, colourKey, parseUse, shortId, useOf, useText } from '../fmt/use';
 import { zoneOf } from '../fmt/zone';
 import { ActOn } from '../parts/ActOn';
-import { Card, Command, Pending, State, Why } from '../parts/bits';
+import { Card, Pending, State, Why } from '../parts/bits';
 import { Decision } from '../parts/Decision';
 import { Hashprices } from '../parts/Hashprices';
 import { History } from '../parts/History';
 import { Source } from '../parts/known';
 import { Measured } from '../parts/Measured';
+import { NextSteps } from '../parts/NextSteps';
 import { JobCard } from '../parts/JobCard';
 
 export function WhyGpu() {
@@ -64,11 +65,11 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
         {g.note && g.health !== 'healthy' ? <span>fault <b>{g.note}</b></span> : null}
         {g.foreign ? <span>used by <b>{g.foreign}</b>, not ours</span> : null}
       </div>
-      {g.health === 'quarantined' ? <Command>{`sluice gpu release ${g.id} --because "the repair"`}</Command> : null}
       <div className="why">
         <div className="stackv">
           <section className="card" aria-label="Verdict">
             <p className="verdict">{trueMinus(e.verdict)}</p>
+            {e.steps.length ? <div className="pad"><NextSteps steps={e.steps} /></div> : null}
             <Margin b={e.now} sim={g.sim} coin={colourKey(use, slot)} pays={use.kind === 'training' ? 'the job’s bid' : use.kind === 'mining' ? `${use.coin} after fees` : 'no revenue'} currency={e.currency} parked={e.alternatives.find((a) => a.use === 'parked')?.money} />
             <Thresholds e={e} />
             <Source asks="explain" command={`sluice explain gpu ${g.id}`}>

@@ -1,9 +1,6 @@
-import { useMemo } from 'react';
 import { Link, useParams } from '@tanstack/react-router';
-import { api } from '../api/client';
-import { useCaller, useExplainJob, useJobAhead, useNodes, useProgress, useStatus } from '../api/queries';
-import type { Job } from '../api/types';
-import { curveOf } from '../fmt/curve';
+import { useCaller, useCurve, useExplainJob, useJobAhead, useNodes, useStatus } from '../api/queries';
+import type { NextStep } from '../api/types';
 import { phaseText } from '../fmt/jobs';
 import { perGpuHour, trueMinus } from '../fmt/number';
 import { barred } from '../fmt/rights';
@@ -17,9 +14,10 @@ import { Reasons, Ways } from '../parts/JobCard';
 import { JobKpis } from '../parts/JobKpis';
 import { since } from '../parts/JobTable';
 import { Source } from '../parts/known';
-import { Act, Ask, Layer } from '../parts/Layer';
+import { Act, Layer } from '../parts/Layer';
 import { LogView } from '../parts/LogView';
 import { LossCard } from '../parts/LossCard';
+import { ActionButton, StepControl } from '../parts/NextSteps';
 import { Pulls } from '../parts/Pulls';
 import { SubmitJob } from '../parts/SubmitJob';
 
@@ -34,10 +32,7 @@ export function WhyJob() {
   const live = q.data ? !over.includes(q.data.job.phase) : false;
   const own = q.data ? !q.data.job.withheld : false;
   const ahead = useJobAhead(q.data?.job.id ?? id, live);
-  // What the newest attempt told that has begun: one that waits for its image has nothing yet.
-  const told = q.data && own ? [...q.data.job.attempts].reverse().find((a) => a.started_ms > 0)?.number ?? 0 : 0;
-  const progress = useProgress(id, told, live);
-  const curve = useMemo(() => (progress.data ? curveOf(progress.data) : undefined), [progress.data]);
+  const curve = useCurve(id, q.data && own ? q.data.job.attempts : []);
   const [asking, ask, close] = useLayer('ask');
   const submitting = barred(useCaller().data, 'SubmitJob');
   if (!q.data || !status.data) return <Pending error={q.error} />;
@@ -53,10 +48,11 @@ export function WhyJob() {
       <div className="hd">
         <h1>Job {j.id} {j.name}</h1>
         <State>{phaseText(j.phase)}</State>
-        <span className="sm mut">{live ? 'for' : 'after'} {since(j, now)}</span>
+        {live && j.phase !== 'active' ? null : <span className="sm mut">{live ? 'for' : 'after'} {since(j, now)}</span>}
+        {j.held && j.phase === 'active' ? <State>held after this attempt</State> : null}
         <span className="grow" />
         {own && j.spec_yaml ? <Act barred={submitting} onClick={() => ask('again')}>Run again…</Act> : null}
-        <Cancel job={j} live={live} />
+        <Actions list={e.actions} />
       </div>
       <div className="facts">
         <span>tenant <b>{j.tenant}</b></span>
@@ -78,7 +74,7 @@ export function WhyJob() {
             <div className="pad">
               <Pulls pulls={j.pulls} />
               <Reasons e={e} />
-              <Ways ways={e.ways} phase={j.phase} />
+              <Ways e={e} />
             </div>
             <Source asks="explain" command={`sluice explain job ${j.id}`}>{status.data.tenants.length ? null : <Decision plan={e.plan} currency={e.currency} />}</Source>
           </section>
@@ -93,17 +89,10 @@ export function WhyJob() {
   );
 }
 
-function Cancel({ job: j, live }: { job: Job; live: boolean }) {
-  const [asking, ask] = useLayer('ask');
-  const refused = barred(useCaller().data, 'CancelJob') || (j.withheld ? 'Only its owner, a lead of its tenant or an operator may cancel this job.' : '');
-  return (
-    <>
-      {live ? <Act danger barred={refused} onClick={() => ask('cancel')}>Cancel job…</Act> : null}
-      {asking === 'cancel' ? (
-        <Ask title={`Cancel job ${j.id} ${j.name}`} verb="Cancel the job" final barred={live ? refused : 'The job has ended.'} act={() => api.cancel(j.id).then(() => ({ text: `You cancelled job ${j.id} ${j.name}.` }))}>
-          <p>{j.phase === 'active' ? `Sluice tells the job to save, then stops it. ${j.width === 1 ? 'Its device goes to its' : `Its ${j.width} devices go to their`} next use.` : 'The job leaves the queue.'}</p>
-        </Ask>
-      ) : null}
-    </>
-  );
+/** Actions are the job's buttons. A person without the right sees one disabled button with the reason. */
+function Actions({ list }: { list: NextStep[] }) {
+  const refused = barred(useCaller().data, 'CancelJob') || 'Only its owner, a tenant admin or an operator may change this job.';
+  return list.map((s) => (s.action === 'cancel-job' && !s.allowed
+    ? <ActionButton key={s.action} action={s.action} target={s.target} barred={refused} />
+    : <StepControl key={s.action} step={s} />));
 }

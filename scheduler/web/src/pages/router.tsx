@@ -15,6 +15,8 @@ import { Fleet } from './Fleet';
 import { Incidents } from './Incidents';
 import { Jobs } from './Jobs';
 import { Money } from './Money';
+import { NodePage } from './NodePage';
+import { Nodes } from './Nodes';
 import { Policies } from './Policies';
 import { Power } from './Power';
 import { Services } from './Services';
@@ -73,6 +75,12 @@ const devices = createRoute({
   }),
 });
 
+const nodes = createRoute({
+  getParentRoute: () => root, path: '/nodes', component: Nodes,
+  validateSearch: (q: Record<string, unknown>): { q?: string } => ({ q: text(q.q) }),
+});
+const node = createRoute({ getParentRoute: () => root, path: '/nodes/$id', component: NodePage });
+
 const changes = createRoute({
   getParentRoute: () => root, path: '/changes', component: Changes,
   validateSearch: (q: Record<string, unknown>): ChangeSearch => ({ object: text(q.object), person: text(q.person) }),
@@ -86,7 +94,7 @@ const write = (o: Record<string, unknown>) => {
 };
 
 export const router = createRouter({
-  routeTree: root.addChildren([fleet, whyGpu, whyJob, devices, incidents, power, week, targets, jobs, services, moneyPage, policies, changes, job, device]), basepath: base, parseSearch: parse, stringifySearch: write, scrollRestoration: true,
+  routeTree: root.addChildren([fleet, whyGpu, whyJob, devices, incidents, power, week, targets, jobs, services, moneyPage, policies, changes, job, device, nodes, node]), basepath: base, parseSearch: parse, stringifySearch: write, scrollRestoration: true,
 });
 
 declare module '@tanstack/react-router' {

@@ -3,9 +3,9 @@ import { useExplainJob } from '../api/queries';
 import type { JobExplanation } from '../api/types';
 import { phaseText } from '../fmt/jobs';
 import { perGpuHour } from '../fmt/number';
-import { capital, splitCommand } from '../fmt/reason';
-import { Command, Fail, State, Why } from './bits';
+import { Fail, State, Why } from './bits';
 import { since } from './JobTable';
+import { NextSteps } from './NextSteps';
 
 const waiting = ['queued', 'waiting', 'held'];
 
@@ -20,7 +20,7 @@ export function Reasons({ e }: { e: JobExplanation }) {
           {e.reasons.map((r, i) => <p key={i} style={{ marginTop: 3 }}><Why reason={r} /></p>)}
         </>
       ) : null}
-      {waits ? (
+      {e.job.phase === 'queued' && !e.job.withheld ? (
         <p className="sec" style={{ marginTop: 6 }}>
           {e.bid_unknown ? `Sluice has not tried which bid would start it; it bids ${perGpuHour(e.job.bid_micro_per_hour, e.currency)}.`
             : e.break_even_bid < 0 ? `No bid helps; it bids ${perGpuHour(e.job.bid_micro_per_hour, e.currency)}.`
@@ -31,19 +31,10 @@ export function Reasons({ e }: { e: JobExplanation }) {
   );
 }
 
-export function Ways({ ways, phase }: { ways: string[]; phase: string }) {
-  if (!ways.length) return null;
-  return (
-    <>
-      <h2 className="sub" style={{ marginTop: 10 }}>{waiting.includes(phase) ? 'Ways to start' : 'Next steps'}</h2>
-      <ul className="ways">
-        {ways.map((w) => {
-          const { text, command } = splitCommand(w);
-          return <li key={w}>{capital(text)}{command ? <Command>{command}</Command> : null}</li>;
-        })}
-      </ul>
-    </>
-  );
+/** Ways is the server's advice. Cancelling and the log have their own places on the job's page. */
+export function Ways({ e }: { e: JobExplanation }) {
+  const steps = e.steps.filter((s) => s.action !== 'cancel-job' && s.action !== 'show-log');
+  return <NextSteps steps={steps} title={waiting.includes(e.job.phase) ? 'Ways to start' : undefined} />;
 }
 
 /** JobCard is the short form beside a device. */
@@ -63,7 +54,7 @@ export function JobCard({ id, now }: { id: string; now: number }) {
       <div className="pad">
         <p style={{ fontSize: 15, lineHeight: '21px' }}>{e.verdict}</p>
         <Reasons e={e} />
-        <Ways ways={e.ways} phase={e.job.phase} />
+        <Ways e={e} />
       </div>
     </section>
   );

@@ -46,10 +46,13 @@ function Ends({ j, run, ahead, curve, now, zone }: { j: Job; run: Attempt | unde
     return <Kpi label="Ended" value={when(j.ended_ms, now, zone)}>{ran ? `ran for ${ran}, exit code ${j.exit_code}` : 'never ran'}</Kpi>;
   }
   if (j.phase !== 'active' || !run?.started_ms) {
-    const at = ahead?.expected_start_ms ?? 0;
-    return <Kpi label="Starts" value={at > now ? 'by ' + when(at, now, zone) : unknown}>{at > now ? ahead?.expected_by : 'waits for ' + span(now - j.submitted_ms)}</Kpi>;
+    if (j.phase === 'held') return <Kpi label="Starts" value={none}>after its release</Kpi>;
+    if (j.phase === 'active') return <Kpi label="Starts" value="now">it has its devices</Kpi>;
+    const at = j.expected_start_ms; // The verdict comes from the same answer, so the two agree.
+    if (!at) return <Kpi label="Starts" value={unknown} />;
+    return <Kpi label="Starts" value={at > now ? 'by ' + when(at, now, zone) : 'any moment'}>{j.expected_by}</Kpi>;
   }
-  const pace = curve && j.progress ? endsAt(j.progress.step, j.progress.steps, curve.first, run.started_ms, now) : 0;
+  const pace = curve && curve.first >= 0 && j.progress ? endsAt(j.progress.step, j.progress.steps, curve.first, run.started_ms, now) : 0;
   const limit = ahead?.expected_end_ms ?? 0;
   const ran = 'runs for ' + span(now - run.started_ms);
   if (pace) return <Kpi label="Ends at this pace" value={when(pace, now, zone)}>{limit && pace > limit ? <span className="badge bad">past its limit, {when(limit, now, zone)}</span> : ran}</Kpi>;

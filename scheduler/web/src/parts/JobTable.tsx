@@ -14,7 +14,9 @@ export const byNeed = (a: Job, b: Job) =>
 
 export function since(j: Job, now: number): string {
   if (j.ended_ms) return span((j.ended_ms || now) - (j.started_ms || j.submitted_ms));
-  return span(now - (j.phase === 'active' ? j.started_ms : j.submitted_ms));
+  const last = j.attempts.at(-1);
+  const began = j.phase === 'active' ? last?.started_ms || last?.created_ms || j.started_ms : last?.ended_ms;
+  return span(now - (began || j.submitted_ms));
 }
 
 export const JobTable = memo(function JobTable({ jobs, now, currency, zone, full, market }: { jobs: Job[]; now: number; currency: string; zone: string; full?: boolean; market?: boolean }) {
@@ -38,7 +40,7 @@ const Row = memo(function Row({ job: j, now, zone, full }: { job: Job; now: numb
   return (
     <tr>
       <td><State>{phaseText(j.phase)}</State></td>
-      <td className="nw"><Link className="b" to="/why/job/$id" params={{ id: j.id }}>{j.id} {j.name}</Link>{full ? <span className="mut"> {j.tenant}{j.actor ? ', ' + j.actor : ''}</span> : null}</td>
+      <td className="nw"><Link className="b" to="/why/job/$id" params={{ id: j.id }}>{j.id} {j.name}</Link>{full ? <div className="mut sm">{j.tenant}{j.actor ? ', ' + j.actor : ''}</div> : null}</td>
       <td className="sec wide">
         {j.phase === 'active' && j.progress && j.progress.steps > 0
           ? <>step {count(j.progress.step)} of {count(j.progress.steps)}{j.progress.loss != null ? ', loss ' + Number(j.progress.loss.toPrecision(4)) : ''}</>

@@ -15,6 +15,7 @@ import { Calls } from './Calls';
 import { Find } from './Find';
 import { Loading, Silence } from './known';
 import { Result } from './Layer';
+import { ActionDialog } from './NextSteps';
 import { ViewBar } from './ViewBar';
 
 /** Shell is what every page has: bar, sign-in, patterns, live link. */
@@ -74,6 +75,7 @@ export function Shell() {
       <main key={status.data ? 'known' : 'asking'} id="main" className="page" tabIndex={-1}>
         {refused ? <SignIn error={status.error!} /> : status.isError && !status.data ? <div className="main"><Fail error={status.error} /></div> : !open(pathname) ? <Navigate to="/jobs" replace /> : status.data && open(drawn) ? <Outlet /> : <Loading />}
       </main>
+      <ActionDialog />
       <Result />
     </>
   );

@@ -45,7 +45,6 @@ export function SubmitJob({ first, status, title, sub, onDone }: { first: string
         {refused ? null : <Quote text={text} status={status} />}
         {submit.error ? <Fail error={submit.error} /> : null}
         <div className="actions"><Act variant="filled" barred={refused} loading={submit.pending} disabled={!text.trim()} onClick={() => submit.run()}>Submit job</Act></div>
-        <code className="mut">sluice job submit job.yaml</code>
       </div>
     </section>
   );

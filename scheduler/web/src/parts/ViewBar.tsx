@@ -16,6 +16,7 @@ interface Reach { place: number; tenant?: true; time?: 'recorded' | 'day' | 'day
 
 const reaches: Record<string, Reach> = {
   '/': { place: 4, time: 'day', before: true }, '/devices': { place: 4, tenant: true }, '/incidents': { place: 4 }, '/power': { place: 3, time: 'recorded' }, '/week': { place: 1 },
+  '/nodes': { place: 4 },
   '/jobs': { place: 0, tenant: true }, '/services': { place: 0, tenant: true }, '/money': { place: 2, tenant: true, time: 'days', before: true }, '/changes': { place: 0, time: 'any' },
 };
 

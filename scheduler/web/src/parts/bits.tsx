@@ -20,6 +20,7 @@ const tones: Record<string, string> = {
   'no leader': 'bad', 'over cap': 'bad', 'order unheard': 'bad', 'policy store': 'bad', 'policy invalid': 'bad', 'target missed': 'bad', driver: 'bad',
   'fails jobs': 'bad', maintenance: 'bad', stuck: 'warn', 'not heard': 'warn', fenced: 'warn', 'feed late': 'warn', 'feed unreadable': 'warn', 'server lost': 'warn',
   'pool down': 'bad', 'miner missing': 'warn', 'unknown model': 'warn', 'cost unusual': 'warn', 'budget low': 'warn',
+  drained: 'warn', closed: 'warn',
   unready: 'warn', ready: 'ok', active: 'ok', running: 'ok', succeeded: 'ok', leader: 'ok',
 };
 export const State = ({ children }: { children: string }) => <span className={`badge ${tones[children.toLowerCase()] ?? ''}`}>{children}</span>;

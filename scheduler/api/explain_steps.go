@@ -1,0 +1,168 @@
+package api
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/incident"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+// stepMessages converts steps, and marks those that the caller may take. The mark only spares a refusal:
+// each call checks the rights again.
+func stepMessages(ctx context.Context, v *state.View, steps []nextstep.Step) (out []*sluicev1.NextStep) {
+	for _, s := range steps {
+		out = append(out, &sluicev1.NextStep{Action: s.Action.Name, Target: s.Target, Text: s.Text, Command: s.Command,
+			Allowed: mayTakeStep(ctx, v, s), BidMicroPerHour: int64(s.Bid), Gpus: int64(s.GPUs)})
+	}
+	return out
+}
+
+func mayTakeStep(ctx context.Context, v *state.View, s nextstep.Step) bool {
+	caller := identity.CallerFrom(ctx)
+	if s.Action.Method != "" && identity.Authorize("/sluice.v1."+s.Action.Method, caller) != nil {
+		return false
+	}
+	switch s.Action {
+	case nextstep.DrainNode, nextstep.RebootNode, nextstep.ResumeNode, nextstep.FenceNode:
+		return caller.Operates(v.Nodes.At(workload.NodeID(s.Target)).Site)
+	case nextstep.ReleaseDevice:
+		return caller.Operates(v.Devices.At(workload.DeviceID(s.Target)).Site)
+	case nextstep.RebidJob, nextstep.ResizeJob, nextstep.HoldJob, nextstep.ReleaseJob, nextstep.RequeueJob, nextstep.CancelJob:
+		_, err := permitted(ctx, v, identity.Control, s.Target)
+		return err == nil
+	case nextstep.FetchFiles, nextstep.ShowLog:
+		_, err := permitted(ctx, v, identity.Read, s.Target)
+		return err == nil
+	}
+	return true
+}
+
+// setJobSteps fills in an explanation's steps, both typed and as sentences.
+func setJobSteps(ctx context.Context, v *state.View, m *sluicev1.JobExplanation, steps ...nextstep.Step) {
+	m.Steps = stepMessages(ctx, v, steps)
+	for _, s := range steps {
+		m.Ways = append(m.Ways, s.String())
+	}
+}
+
+// jobActions lists all that a job's state permits. A replica's service sets its bid and its place in the queue.
+func jobActions(v *state.View, j state.Job) (steps []nextstep.Step) {
+	id, open := j.ID.String(), !j.Phase.Final()
+	add := func(possible bool, s nextstep.Step) {
+		if possible {
+			steps = append(steps, s)
+		}
+	}
+	if j.Spec.Replica == nil {
+		revivable := !open && !j.Completing() && j.Spec.Run.Env[slurm.VarNoRequeue] == ""
+		add(open, nextstep.Rebid(j.ID, v.Bid(j.Spec), v.Policy.Cluster().Currency))
+		add(open && !j.Held, nextstep.HoldJob.On(id))
+		add(j.Phase == workload.Active || revivable, nextstep.RequeueJob.On(id))
+	}
+	add(open && j.Held, nextstep.ReleaseJob.On(id))
+	add(slices.ContainsFunc(j.Attempts, func(a state.Attempt) bool { return a.Started != 0 }), nextstep.FetchFiles.On(id))
+	add(open, nextstep.CancelJob.On(id))
+	return steps
+}
+
+// jobSteps lists what helps a job in its present phase.
+func jobSteps(v *state.View, j state.Job, x planner.JobExplanation) (steps []nextstep.Step) {
+	id := j.ID.String()
+	readLog := nextstep.ShowLog.On(id).Saying("read its output")
+	switch j.Phase {
+	case workload.Queued:
+		steps = append(startSteps(v, j, x), nextstep.CancelJob.On(id).Saying("cancel it"))
+	case workload.Waiting:
+		for _, after := range j.Spec.After {
+			steps = append(steps, nextstep.ExplainJob.On(after.Job).Saying("see the job it waits on"))
+		}
+	case workload.Active:
+		steps = append(steps, readLog, nextstep.CancelJob.On(id).Saying("stop it"))
+	case workload.Cancelled:
+		if a, _ := j.Current(); j.Reason.Code == workload.CodeContinued {
+			steps = append(steps, nextstep.ShowJob.On(a.Successor.String()).Saying("see its successor"))
+		}
+	case workload.Held:
+		steps = append(steps, releaseStep(j))
+	case workload.Failed:
+		steps = append(steps, readLog)
+		if save, _, ok := j.Checkpoint(); ok {
+			steps = append(steps, nextstep.RequeueJob.On(id).Saying("continue from step %d, with a new time limit", save.Step))
+		}
+	}
+	return steps
+}
+
+func releaseStep(j state.Job) nextstep.Step {
+	release := nextstep.ReleaseJob.On(j.ID.String())
+	switch j.Reason.Code {
+	case workload.CodeCheckpointMissing:
+		return release.Saying("put its files back, or accept their loss: it then goes on from an earlier checkpoint or from the start")
+	case workload.CodeCheckpointCopy:
+		return release.Saying("fix the cause, or share its directory between the nodes; then release it")
+	}
+	return release.Saying("return it to the queue")
+}
+
+// startSteps lists what could start a queued job.
+func startSteps(v *state.View, j state.Job, x planner.JobExplanation) (steps []nextstep.Step) {
+	if x.Tried && x.BreakEvenBid > v.Bid(j.Spec) {
+		raise := nextstep.Rebid(j.ID, x.BreakEvenBid, v.Policy.Cluster().Currency).Saying("raise its bid")
+		if j.Spec.Replica != nil {
+			raise = nextstep.ExplainService.On(string(j.Spec.Service())).Saying("raise the bid of its service")
+		}
+		steps = append(steps, raise)
+	}
+	for _, e := range x.Evicts {
+		steps = append(steps, nextstep.ShowJob.On(e.String()).Saying("wait until job %s ends, since that bid would preempt it", e))
+	}
+	if n := int(x.FewerGPUs); n > 0 {
+		steps = append(steps, nextstep.Resize(j.ID, n).Saying("ask for at most %d GPUs, which fit under the cap", n))
+	}
+	switch x.Reasons[0].Code {
+	case workload.CodeNoModel, workload.CodeNoFit:
+		steps = append(steps, nextstep.ListDevices.On("").Saying("list the devices"))
+	case workload.CodeNoProfile:
+		steps = append(steps, nextstep.Shell("sluice example profiles").Saying("have an admin give the model a DeviceProfile with training"))
+	case workload.CodeDataLocal:
+		steps = append(steps, checkpointSteps(v, j)...)
+	case workload.CodeQuota, workload.CodeCap, workload.CodeTarget:
+		steps = append(steps, nextstep.ShowPolicy.On("").Saying("see the rules in force"))
+	}
+	return steps
+}
+
+// checkpointSteps lists what helps a job that waits for the nodes of its checkpoint.
+func checkpointSteps(v *state.View, j state.Job) (steps []nextstep.Step) {
+	if len(j.CheckpointNodes) == 0 {
+		return nil
+	}
+	if dir := j.Spec.Checkpoint.Dir; strings.HasPrefix(dir, "/") {
+		site := "Site/" + string(v.Nodes.At(j.CheckpointNodes[0]).Site)
+		steps = append(steps, nextstep.ShowPolicy.On(site).
+			Saying("if all nodes see %s, have an admin add it to sharedPaths of %s, so that the job can continue elsewhere", sharedRoot(dir), site))
+	}
+	return append(steps, nextstep.ListNodes.On("").Saying("see whether the nodes of its checkpoint come back"))
+}
+
+// deviceSteps lists what returns a device to work.
+func deviceSteps(v *state.View, d state.Device, wall workload.Instant) (steps []nextstep.Step) {
+	if failed := d.Failing(wall); failed != nil {
+		steps = append(steps, incident.FailureStep(d, failed))
+	}
+	if d.Health == workload.InQuarantine {
+		steps = append(steps, nextstep.ReleaseDevice.On(string(d.ID)).Saying("repair it, then release it"))
+	}
+	if v.Nodes.At(d.Node).Drained() {
+		steps = append(steps, nextstep.ResumeNode.On(string(d.Node)).Saying("return its drained node to work"))
+	}
+	return steps
+}

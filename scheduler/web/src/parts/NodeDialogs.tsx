@@ -1,0 +1,73 @@
+import { useState } from 'react';
+import { Checkbox, NativeSelect, TextInput } from '@mantine/core';
+import { api } from '../api/client';
+import type { Done } from '../api/done';
+import { useNodes } from '../api/queries';
+import { Ask } from './Layer';
+
+/** deadlines are in minutes of the real clock. */
+const deadlines = [
+  { value: '', label: 'run to their end' },
+  { value: '60', label: 'save and move within 1 hour' },
+  { value: '10', label: 'save and move within 10 minutes' },
+  { value: '0', label: 'save and move at once' },
+];
+
+const resume = (id: string, reason: string): Promise<Done> => api.resume(id, reason).then(() => ({ text: `You resumed node ${id}.` }));
+
+const Reason = ({ value, set, example }: { value: string; set: (text: string) => void; example: string }) => (
+  <TextInput label="Reason" placeholder={example} autoComplete="off" data-autofocus
+    value={value} onChange={(e) => set(e.currentTarget.value)} />
+);
+
+export function Drain({ id, reboots = false }: { id: string; reboots?: boolean }) {
+  const earlier = useNodes().data?.find((n) => n.id === id)?.maintenance;
+  const [reason, setReason] = useState(earlier?.reason ?? '');
+  const [minutes, setMinutes] = useState('');
+  const [reboot, setReboot] = useState(reboots);
+  const act = async (): Promise<Done> => {
+    await api.drain(id, { reason, reboot, within_ms: minutes ? Number(minutes) * 60e3 : undefined });
+    // Resuming brings back no moved job and no earlier drain.
+    const reversible = earlier?.state === '' && !reboot && minutes !== '0';
+    return { text: `You drained node ${id}. It takes no new job.`, undo: reversible ? () => resume(id, 'undoes the drain') : undefined };
+  };
+  return (
+    <Ask title={`Drain node ${id}`} verb={reboot ? 'Drain and reboot' : 'Drain the node'} act={act}>
+      <p>The node takes no new job, and its miners stop with its last job.{earlier?.by ? ' This replaces its present drain.' : ''}</p>
+      <Reason value={reason} set={setReason} example="maintenance" />
+      <NativeSelect size="xs" label="Running jobs" data={deadlines} value={minutes} onChange={(e) => setMinutes(e.currentTarget.value)} />
+      <Checkbox size="xs" label="Reboot the empty node, test its GPUs and return it to work" checked={reboot}
+        onChange={(e) => setReboot(e.currentTarget.checked)} />
+    </Ask>
+  );
+}
+
+export const Reboot = ({ id }: { id: string }) => <Drain id={id} reboots />;
+
+export function Resume({ id }: { id: string }) {
+  const [reason, setReason] = useState('');
+  return (
+    <Ask title={`Resume node ${id}`} verb="Resume the node" act={() => resume(id, reason)}>
+      <p>The node takes jobs and mines again.</p>
+      <Reason value={reason} set={setReason} example="the repair, for the record" />
+    </Ask>
+  );
+}
+
+export const Fence = ({ id }: { id: string }) => (
+  <Ask title={`Fence node ${id}`} verb="Fence the node" final act={() => api.fence(id).then(() => ({ text: `You fenced node ${id}.` }))}>
+    <p>The node’s jobs count as lost, and may start elsewhere at once. Sluice uses its devices again after a reboot.</p>
+    <p><b>Fence only a machine that you know is off.</b> Otherwise two copies of a job may run.</p>
+  </Ask>
+);
+
+export function ReleaseDevice({ id }: { id: string }) {
+  const [reason, setReason] = useState('');
+  const act = () => api.releaseDevice(id, reason).then(() => ({ text: `You released device ${id}.` }));
+  return (
+    <Ask title={`Release device ${id}`} verb="Release the device" act={act}>
+      <p>The device leaves its quarantine.</p>
+      <Reason value={reason} set={setReason} example="the repair, for the record" />
+    </Ask>
+  );
+}
