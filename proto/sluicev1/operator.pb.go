@@ -227,7 +227,8 @@ type Status struct {
 	Hashprices []*CoinHashprice `protobuf:"bytes,60,rep,name=hashprices,proto3" json:"hashprices,omitempty"`
 	// gain_micro_per_hour is what the plan nets above the hall without Sluice, whose ASICs mine while
 	// it pays and whose GPUs run jobs or idle. It is unset until every server is upgraded.
-	GainMicroPerHour *int64 `protobuf:"varint,70,opt,name=gain_micro_per_hour,json=gainMicroPerHour,proto3,oneof" json:"gain_micro_per_hour,omitempty"`
+	GainMicroPerHour *int64        `protobuf:"varint,70,opt,name=gain_micro_per_hour,json=gainMicroPerHour,proto3,oneof" json:"gain_micro_per_hour,omitempty"`
+	Drains           []*DrainGroup `protobuf:"bytes,100,rep,name=drains,proto3" json:"drains,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -484,6 +485,13 @@ func (x *Status) GetGainMicroPerHour() int64 {
 		return *x.GainMicroPerHour
 	}
 	return 0
+}
+
+func (x *Status) GetDrains() []*DrainGroup {
+	if x != nil {
+		return x.Drains
+	}
+	return nil
 }
 
 // Budget is what the jobs of a tenant may pay in a calendar month, in micro-units.
@@ -6274,6 +6282,7 @@ type GpuExplanation struct {
 	EnergyAssumed               bool                   `protobuf:"varint,21,opt,name=energy_assumed,json=energyAssumed,proto3" json:"energy_assumed,omitempty"` // the energy price is not known: see SiteStatus
 	Quotes                      []*Quote               `protobuf:"bytes,22,rep,name=quotes,proto3" json:"quotes,omitempty"`                                     // that were converted from another currency
 	Hashprices                  []*CoinHashprice       `protobuf:"bytes,60,rep,name=hashprices,proto3" json:"hashprices,omitempty"`                             // of the coins that the device can mine
+	Steps                       []*NextStep            `protobuf:"bytes,70,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields               protoimpl.UnknownFields
 	sizeCache                   protoimpl.SizeCache
 }
@@ -6416,6 +6425,13 @@ func (x *GpuExplanation) GetQuotes() []*Quote {
 func (x *GpuExplanation) GetHashprices() []*CoinHashprice {
 	if x != nil {
 		return x.Hashprices
+	}
+	return nil
+}
+
+func (x *GpuExplanation) GetSteps() []*NextStep {
+	if x != nil {
+		return x.Steps
 	}
 	return nil
 }
@@ -6700,6 +6716,8 @@ type JobExplanation struct {
 	BidUnknown    bool                   `protobuf:"varint,31,opt,name=bid_unknown,json=bidUnknown,proto3" json:"bid_unknown,omitempty"`        // bids were not tried, or not all: break_even_bid is an estimate, or -1
 	Ways          []string               `protobuf:"bytes,7,rep,name=ways,proto3" json:"ways,omitempty"`                                        // sentences with the command to type
 	Targets       []*TargetStake         `protobuf:"bytes,30,rep,name=targets,proto3" json:"targets,omitempty"`                                 // because of which it runs or waits, and what they cost there
+	Steps         []*NextStep            `protobuf:"bytes,40,rep,name=steps,proto3" json:"steps,omitempty"`                                     // ways, for programs
+	Actions       []*NextStep            `protobuf:"bytes,41,rep,name=actions,proto3" json:"actions,omitempty"`                                 // all that the job's present state permits
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6793,6 +6811,20 @@ func (x *JobExplanation) GetWays() []string {
 func (x *JobExplanation) GetTargets() []*TargetStake {
 	if x != nil {
 		return x.Targets
+	}
+	return nil
+}
+
+func (x *JobExplanation) GetSteps() []*NextStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+func (x *JobExplanation) GetActions() []*NextStep {
+	if x != nil {
+		return x.Actions
 	}
 	return nil
 }
@@ -11203,7 +11235,7 @@ var File_sluice_v1_operator_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
-	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x16sluice/v1/legacy.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x17sluice/v1/service.proto\x1a\x16sluice/v1/tenant.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/trend.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
+	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x16sluice/v1/legacy.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x17sluice/v1/service.proto\x1a\x14sluice/v1/step.proto\x1a\x16sluice/v1/tenant.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/trend.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
 	"\x06Reason\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12+\n" +
@@ -11213,7 +11245,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
 	"\x04unit\x18\x04 \x01(\tR\x04unit\"\x12\n" +
-	"\x10GetStatusRequest\"\xaa\n" +
+	"\x10GetStatusRequest\"\xd9\n" +
 	"\n" +
 	"\x06Status\x12+\n" +
 	"\aservers\x18\x01 \x03(\v2\x11.sluice.v1.ServerR\aservers\x12\x16\n" +
@@ -11253,7 +11285,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
 	"hashprices\x18< \x03(\v2\x18.sluice.v1.CoinHashpriceR\n" +
 	"hashprices\x122\n" +
-	"\x13gain_micro_per_hour\x18F \x01(\x03H\x00R\x10gainMicroPerHour\x88\x01\x01B\x16\n" +
+	"\x13gain_micro_per_hour\x18F \x01(\x03H\x00R\x10gainMicroPerHour\x88\x01\x01\x12-\n" +
+	"\x06drains\x18d \x03(\v2\x15.sluice.v1.DrainGroupR\x06drainsB\x16\n" +
 	"\x14_gain_micro_per_hour\"\x87\x01\n" +
 	"\x06Budget\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x16\n" +
@@ -11834,7 +11867,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x03end\x18\x03 \x01(\bR\x03end\x12\x12\n" +
 	"\x04node\x18n \x01(\tR\x04node\"#\n" +
 	"\x11ExplainGpuRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xd0\x05\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xfb\x05\n" +
 	"\x0eGpuExplanation\x12 \n" +
 	"\x03gpu\x18\x01 \x01(\v2\x0e.sluice.v1.GpuR\x03gpu\x12*\n" +
 	"\x04plan\x18\x02 \x01(\v2\x16.sluice.v1.PlanSummaryR\x04plan\x12\x1a\n" +
@@ -11856,7 +11889,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x06quotes\x18\x16 \x03(\v2\x10.sluice.v1.QuoteR\x06quotes\x128\n" +
 	"\n" +
 	"hashprices\x18< \x03(\v2\x18.sluice.v1.CoinHashpriceR\n" +
-	"hashprices\"\xef\x02\n" +
+	"hashprices\x12)\n" +
+	"\x05steps\x18F \x03(\v2\x13.sluice.v1.NextStepR\x05steps\"\xef\x02\n" +
 	"\tBreakdown\x12\x14\n" +
 	"\x05gross\x18\x01 \x01(\x03R\x05gross\x12\x12\n" +
 	"\x04risk\x18\x02 \x01(\x03R\x04risk\x12\x16\n" +
@@ -11883,7 +11917,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\fwould_win_at\x18\a \x01(\tR\n" +
 	"wouldWinAt\"#\n" +
 	"\x11ExplainJobRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xce\x02\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xa8\x03\n" +
 	"\x0eJobExplanation\x12 \n" +
 	"\x03job\x18\x01 \x01(\v2\x0e.sluice.v1.JobR\x03job\x12*\n" +
 	"\x04plan\x18\x02 \x01(\v2\x16.sluice.v1.PlanSummaryR\x04plan\x12\x1a\n" +
@@ -11894,7 +11928,9 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\vbid_unknown\x18\x1f \x01(\bR\n" +
 	"bidUnknown\x12\x12\n" +
 	"\x04ways\x18\a \x03(\tR\x04ways\x120\n" +
-	"\atargets\x18\x1e \x03(\v2\x16.sluice.v1.TargetStakeR\atargets\"d\n" +
+	"\atargets\x18\x1e \x03(\v2\x16.sluice.v1.TargetStakeR\atargets\x12)\n" +
+	"\x05steps\x18( \x03(\v2\x13.sluice.v1.NextStepR\x05steps\x12-\n" +
+	"\aactions\x18) \x03(\v2\x13.sluice.v1.NextStepR\aactions\"d\n" +
 	"\x13ListPoliciesRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12%\n" +
@@ -12304,7 +12340,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rDocumentEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04what\x18\x03 \x01(\tR\x04what2\xbf+\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what2\x90,\n" +
 	"\bOperator\x12;\n" +
 	"\tGetStatus\x12\x1b.sluice.v1.GetStatusRequest\x1a\x11.sluice.v1.Status\x12F\n" +
 	"\tListNodes\x12\x1b.sluice.v1.ListNodesRequest\x1a\x1c.sluice.v1.ListNodesResponse\x12C\n" +
@@ -12326,6 +12362,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\fReadJobFiles\x12\x1e.sluice.v1.ReadJobFilesRequest\x1a\x1f.sluice.v1.ReadJobFilesResponse0\x01\x12<\n" +
 	"\rWriteJobFiles\x12\x10.sluice.v1.Visit\x1a\x15.sluice.v1.VisitReply(\x010\x01\x12O\n" +
 	"\fApplyService\x12\x1e.sluice.v1.ApplyServiceRequest\x1a\x1f.sluice.v1.ApplyServiceResponse\x12O\n" +
+	"\fScaleService\x12\x1e.sluice.v1.ScaleServiceRequest\x1a\x1f.sluice.v1.ApplyServiceResponse\x12O\n" +
 	"\fListServices\x12\x1e.sluice.v1.ListServicesRequest\x1a\x1f.sluice.v1.ListServicesResponse\x12>\n" +
 	"\n" +
 	"GetService\x12\x1c.sluice.v1.GetServiceRequest\x1a\x12.sluice.v1.Service\x12D\n" +
@@ -12535,106 +12572,109 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	nil,                             // 119: sluice.v1.ListJobsResponse.TenantsEntry
 	nil,                             // 120: sluice.v1.UpdateJobRequest.EnvEntry
 	(*Condition)(nil),               // 121: sluice.v1.Condition
-	(*EnergyQuota)(nil),             // 122: sluice.v1.EnergyQuota
-	(*Floor)(nil),                   // 123: sluice.v1.Floor
-	(*NodeMaintenance)(nil),         // 124: sluice.v1.NodeMaintenance
-	(*Isolation)(nil),               // 125: sluice.v1.Isolation
-	(*Benchmark)(nil),               // 126: sluice.v1.Benchmark
-	(*Card)(nil),                    // 127: sluice.v1.Card
-	(*Usage)(nil),                   // 128: sluice.v1.Usage
-	(*DayCost)(nil),                 // 129: sluice.v1.DayCost
-	(*CoinAmount)(nil),              // 130: sluice.v1.CoinAmount
-	(*TendDevicesRequest)(nil),      // 131: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),        // 132: sluice.v1.SignalJobRequest
-	(*Visit)(nil),                   // 133: sluice.v1.Visit
-	(*ReadJobFilesRequest)(nil),     // 134: sluice.v1.ReadJobFilesRequest
-	(*ApplyServiceRequest)(nil),     // 135: sluice.v1.ApplyServiceRequest
-	(*ListServicesRequest)(nil),     // 136: sluice.v1.ListServicesRequest
-	(*GetServiceRequest)(nil),       // 137: sluice.v1.GetServiceRequest
-	(*DeleteServiceRequest)(nil),    // 138: sluice.v1.DeleteServiceRequest
-	(*ListEndpointsRequest)(nil),    // 139: sluice.v1.ListEndpointsRequest
-	(*GetObligationsRequest)(nil),   // 140: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),  // 141: sluice.v1.ComparePoliciesRequest
-	(*GetPlanAheadRequest)(nil),     // 142: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),         // 143: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),        // 144: sluice.v1.PriceRentRequest
-	(*GetTrendRequest)(nil),         // 145: sluice.v1.GetTrendRequest
-	(*GetBooksRequest)(nil),         // 146: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),       // 147: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),       // 148: sluice.v1.CloseMonthRequest
-	(*ImportPaymentsRequest)(nil),   // 149: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),     // 150: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),      // 151: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),       // 152: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),          // 153: sluice.v1.RepriceRequest
-	(*GetBridgeRequest)(nil),        // 154: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),   // 155: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),      // 156: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),       // 157: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),      // 158: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),        // 159: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),      // 160: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),     // 161: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),    // 162: sluice.v1.RotateSecretsRequest
-	(*RemoveTenantRequest)(nil),     // 163: sluice.v1.RemoveTenantRequest
-	(*ListIncidentsRequest)(nil),    // 164: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),     // 165: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),     // 166: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),        // 167: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),     // 168: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),      // 169: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),        // 170: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),         // 171: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),      // 172: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),       // 173: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),      // 174: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),         // 175: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),        // 176: sluice.v1.GetCallerRequest
-	(*ListLegacyRequest)(nil),       // 177: sluice.v1.ListLegacyRequest
-	(*TendDevicesResponse)(nil),     // 178: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),       // 179: sluice.v1.SignalJobResponse
-	(*VisitReply)(nil),              // 180: sluice.v1.VisitReply
-	(*ReadJobFilesResponse)(nil),    // 181: sluice.v1.ReadJobFilesResponse
-	(*ApplyServiceResponse)(nil),    // 182: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),    // 183: sluice.v1.ListServicesResponse
-	(*Service)(nil),                 // 184: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),   // 185: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),             // 186: sluice.v1.Obligations
-	(*PolicyComparison)(nil),        // 187: sluice.v1.PolicyComparison
-	(*PlanAhead)(nil),               // 188: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                // 189: sluice.v1.JobPrice
-	(*RentPrices)(nil),              // 190: sluice.v1.RentPrices
-	(*Trend)(nil),                   // 191: sluice.v1.Trend
-	(*Books)(nil),                   // 192: sluice.v1.Books
-	(*ListMonthsResponse)(nil),      // 193: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                   // 194: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),  // 195: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),    // 196: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),     // 197: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),           // 198: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),         // 199: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                  // 200: sluice.v1.Bridge
-	(*TenantCosts)(nil),             // 201: sluice.v1.TenantCosts
-	(*BooksFile)(nil),               // 202: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),      // 203: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),     // 204: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                  // 205: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),     // 206: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),   // 207: sluice.v1.RotateSecretsResponse
-	(*TenantRemoval)(nil),           // 208: sluice.v1.TenantRemoval
-	(*ListIncidentsResponse)(nil),   // 209: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                // 210: sluice.v1.Incident
-	(*ListAuditResponse)(nil),       // 211: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),               // 212: sluice.v1.AuditHead
-	(*AuditVerification)(nil),       // 213: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),       // 214: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                   // 215: sluice.v1.Proof
-	(*Quarters)(nil),                // 216: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),      // 217: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),     // 218: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),        // 219: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                  // 220: sluice.v1.Caller
-	(*ListLegacyResponse)(nil),      // 221: sluice.v1.ListLegacyResponse
+	(*DrainGroup)(nil),              // 122: sluice.v1.DrainGroup
+	(*EnergyQuota)(nil),             // 123: sluice.v1.EnergyQuota
+	(*Floor)(nil),                   // 124: sluice.v1.Floor
+	(*NodeMaintenance)(nil),         // 125: sluice.v1.NodeMaintenance
+	(*Isolation)(nil),               // 126: sluice.v1.Isolation
+	(*Benchmark)(nil),               // 127: sluice.v1.Benchmark
+	(*Card)(nil),                    // 128: sluice.v1.Card
+	(*Usage)(nil),                   // 129: sluice.v1.Usage
+	(*NextStep)(nil),                // 130: sluice.v1.NextStep
+	(*DayCost)(nil),                 // 131: sluice.v1.DayCost
+	(*CoinAmount)(nil),              // 132: sluice.v1.CoinAmount
+	(*TendDevicesRequest)(nil),      // 133: sluice.v1.TendDevicesRequest
+	(*SignalJobRequest)(nil),        // 134: sluice.v1.SignalJobRequest
+	(*Visit)(nil),                   // 135: sluice.v1.Visit
+	(*ReadJobFilesRequest)(nil),     // 136: sluice.v1.ReadJobFilesRequest
+	(*ApplyServiceRequest)(nil),     // 137: sluice.v1.ApplyServiceRequest
+	(*ScaleServiceRequest)(nil),     // 138: sluice.v1.ScaleServiceRequest
+	(*ListServicesRequest)(nil),     // 139: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),       // 140: sluice.v1.GetServiceRequest
+	(*DeleteServiceRequest)(nil),    // 141: sluice.v1.DeleteServiceRequest
+	(*ListEndpointsRequest)(nil),    // 142: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),   // 143: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),  // 144: sluice.v1.ComparePoliciesRequest
+	(*GetPlanAheadRequest)(nil),     // 145: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),         // 146: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),        // 147: sluice.v1.PriceRentRequest
+	(*GetTrendRequest)(nil),         // 148: sluice.v1.GetTrendRequest
+	(*GetBooksRequest)(nil),         // 149: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),       // 150: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),       // 151: sluice.v1.CloseMonthRequest
+	(*ImportPaymentsRequest)(nil),   // 152: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),     // 153: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),      // 154: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),       // 155: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),          // 156: sluice.v1.RepriceRequest
+	(*GetBridgeRequest)(nil),        // 157: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),   // 158: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),      // 159: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),       // 160: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),      // 161: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),        // 162: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),      // 163: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),     // 164: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),    // 165: sluice.v1.RotateSecretsRequest
+	(*RemoveTenantRequest)(nil),     // 166: sluice.v1.RemoveTenantRequest
+	(*ListIncidentsRequest)(nil),    // 167: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),     // 168: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),     // 169: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),        // 170: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),     // 171: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),      // 172: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),        // 173: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),         // 174: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),      // 175: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),       // 176: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),      // 177: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),         // 178: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),        // 179: sluice.v1.GetCallerRequest
+	(*ListLegacyRequest)(nil),       // 180: sluice.v1.ListLegacyRequest
+	(*TendDevicesResponse)(nil),     // 181: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),       // 182: sluice.v1.SignalJobResponse
+	(*VisitReply)(nil),              // 183: sluice.v1.VisitReply
+	(*ReadJobFilesResponse)(nil),    // 184: sluice.v1.ReadJobFilesResponse
+	(*ApplyServiceResponse)(nil),    // 185: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),    // 186: sluice.v1.ListServicesResponse
+	(*Service)(nil),                 // 187: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),   // 188: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),             // 189: sluice.v1.Obligations
+	(*PolicyComparison)(nil),        // 190: sluice.v1.PolicyComparison
+	(*PlanAhead)(nil),               // 191: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                // 192: sluice.v1.JobPrice
+	(*RentPrices)(nil),              // 193: sluice.v1.RentPrices
+	(*Trend)(nil),                   // 194: sluice.v1.Trend
+	(*Books)(nil),                   // 195: sluice.v1.Books
+	(*ListMonthsResponse)(nil),      // 196: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                   // 197: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),  // 198: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),    // 199: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),     // 200: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),           // 201: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),         // 202: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                  // 203: sluice.v1.Bridge
+	(*TenantCosts)(nil),             // 204: sluice.v1.TenantCosts
+	(*BooksFile)(nil),               // 205: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),      // 206: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),     // 207: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                  // 208: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),     // 209: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),   // 210: sluice.v1.RotateSecretsResponse
+	(*TenantRemoval)(nil),           // 211: sluice.v1.TenantRemoval
+	(*ListIncidentsResponse)(nil),   // 212: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                // 213: sluice.v1.Incident
+	(*ListAuditResponse)(nil),       // 214: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),               // 215: sluice.v1.AuditHead
+	(*AuditVerification)(nil),       // 216: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),       // 217: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                   // 218: sluice.v1.Proof
+	(*Quarters)(nil),                // 219: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),      // 220: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),     // 221: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),        // 222: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                  // 223: sluice.v1.Caller
+	(*ListLegacyResponse)(nil),      // 224: sluice.v1.ListLegacyResponse
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -12653,272 +12693,278 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	4,   // 13: sluice.v1.Status.budgets:type_name -> sluice.v1.Budget
 	17,  // 14: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
 	15,  // 15: sluice.v1.Status.hashprices:type_name -> sluice.v1.CoinHashprice
-	5,   // 16: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
-	5,   // 17: sluice.v1.SiteStatus.demand_charges:type_name -> sluice.v1.HighestDraw
-	6,   // 18: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
-	122, // 19: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
-	123, // 20: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
-	16,  // 21: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
-	20,  // 22: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
-	21,  // 23: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
-	26,  // 24: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
-	26,  // 25: sluice.v1.TargetHistory.months:type_name -> sluice.v1.TargetDay
-	27,  // 26: sluice.v1.TargetDay.misses:type_name -> sluice.v1.TargetMiss
-	21,  // 27: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
-	30,  // 28: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
-	31,  // 29: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
-	34,  // 30: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
-	9,   // 31: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
-	36,  // 32: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
-	124, // 33: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
-	35,  // 34: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
-	125, // 35: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
-	39,  // 36: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
-	1,   // 37: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
-	11,  // 38: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
-	126, // 39: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
-	40,  // 40: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
-	41,  // 41: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
-	127, // 42: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
-	54,  // 43: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
-	54,  // 44: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
-	118, // 45: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
-	119, // 46: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
-	52,  // 47: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
-	120, // 48: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
-	53,  // 49: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
-	0,   // 50: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
-	58,  // 51: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
-	60,  // 52: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
-	56,  // 53: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
-	57,  // 54: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
-	55,  // 55: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
-	59,  // 56: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
-	0,   // 57: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
-	56,  // 58: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
-	57,  // 59: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
-	128, // 60: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
-	39,  // 61: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
-	12,  // 62: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
-	65,  // 63: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
-	66,  // 64: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
-	86,  // 65: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
-	30,  // 66: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
-	14,  // 67: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
-	15,  // 68: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
-	65,  // 69: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
-	0,   // 70: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
-	54,  // 71: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
-	12,  // 72: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
-	0,   // 73: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
-	30,  // 74: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
-	72,  // 75: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
-	71,  // 76: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
-	80,  // 77: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
-	21,  // 78: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
-	31,  // 79: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
-	76,  // 80: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
-	80,  // 81: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
-	81,  // 82: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
-	76,  // 83: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
-	80,  // 84: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
-	82,  // 85: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
-	11,  // 86: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
-	11,  // 87: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
-	21,  // 88: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
-	31,  // 89: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
-	129, // 90: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	129, // 91: sluice.v1.PolicyPlan.week:type_name -> sluice.v1.DayCost
-	129, // 92: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
-	129, // 93: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	85,  // 94: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	87,  // 95: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	86,  // 96: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 97: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	91,  // 98: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	90,  // 99: sluice.v1.Fleet.places:type_name -> sluice.v1.PlaceMoney
-	87,  // 100: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	94,  // 101: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	95,  // 102: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	96,  // 103: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	97,  // 104: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	86,  // 105: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	101, // 106: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	103, // 107: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	100, // 108: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	102, // 109: sluice.v1.Money.days:type_name -> sluice.v1.MoneyDay
-	130, // 110: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	106, // 111: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	107, // 112: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	87,  // 113: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	108, // 114: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	130, // 115: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	115, // 116: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	116, // 117: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	117, // 118: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 119: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	32,  // 120: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	37,  // 121: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	131, // 122: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	42,  // 123: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	44,  // 124: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	46,  // 125: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	47,  // 126: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	48,  // 127: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	49,  // 128: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	50,  // 129: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	51,  // 130: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	61,  // 131: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	132, // 132: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	133, // 133: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	134, // 134: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
-	133, // 135: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
-	135, // 136: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	136, // 137: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	137, // 138: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	138, // 139: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	139, // 140: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	63,  // 141: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	67,  // 142: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	28,  // 143: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 144: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 145: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	69,  // 146: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	73,  // 147: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	140, // 148: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	141, // 149: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	142, // 150: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	143, // 151: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	144, // 152: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	74,  // 153: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	77,  // 154: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	79,  // 155: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	83,  // 156: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	88,  // 157: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	92,  // 158: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	145, // 159: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
-	98,  // 160: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	146, // 161: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	147, // 162: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	148, // 163: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	149, // 164: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	150, // 165: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	151, // 166: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	152, // 167: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	153, // 168: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	154, // 169: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	155, // 170: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	156, // 171: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	104, // 172: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	109, // 173: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 174: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	111, // 175: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	157, // 176: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	158, // 177: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	159, // 178: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	160, // 179: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	161, // 180: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	162, // 181: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	163, // 182: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	164, // 183: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	165, // 184: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	166, // 185: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	167, // 186: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	168, // 187: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	169, // 188: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	170, // 189: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	171, // 190: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	172, // 191: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	173, // 192: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	174, // 193: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	175, // 194: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	176, // 195: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	177, // 196: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	113, // 197: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 198: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	33,  // 199: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	38,  // 200: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	178, // 201: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	43,  // 202: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	45,  // 203: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	54,  // 204: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	54,  // 205: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	54,  // 206: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	54,  // 207: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	54,  // 208: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	54,  // 209: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	62,  // 210: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	179, // 211: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	180, // 212: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	181, // 213: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
-	180, // 214: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
-	182, // 215: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	183, // 216: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	184, // 217: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	184, // 218: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	185, // 219: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	64,  // 220: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	68,  // 221: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	29,  // 222: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 223: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 224: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	70,  // 225: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	81,  // 226: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	186, // 227: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	187, // 228: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	188, // 229: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	189, // 230: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	190, // 231: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	75,  // 232: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	78,  // 233: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	75,  // 234: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	84,  // 235: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	89,  // 236: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	93,  // 237: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	191, // 238: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
-	99,  // 239: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	192, // 240: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	193, // 241: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	194, // 242: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	195, // 243: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	196, // 244: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	197, // 245: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	198, // 246: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	199, // 247: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	200, // 248: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	201, // 249: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	202, // 250: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	105, // 251: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	110, // 252: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 253: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	112, // 254: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	203, // 255: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	204, // 256: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	205, // 257: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	206, // 258: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	205, // 259: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	207, // 260: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	208, // 261: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	209, // 262: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	210, // 263: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	210, // 264: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	211, // 265: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	212, // 266: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	213, // 267: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	214, // 268: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	215, // 269: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	216, // 270: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	217, // 271: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	218, // 272: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	219, // 273: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	220, // 274: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	221, // 275: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	114, // 276: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	198, // [198:277] is the sub-list for method output_type
-	119, // [119:198] is the sub-list for method input_type
-	119, // [119:119] is the sub-list for extension type_name
-	119, // [119:119] is the sub-list for extension extendee
-	0,   // [0:119] is the sub-list for field type_name
+	122, // 16: sluice.v1.Status.drains:type_name -> sluice.v1.DrainGroup
+	5,   // 17: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
+	5,   // 18: sluice.v1.SiteStatus.demand_charges:type_name -> sluice.v1.HighestDraw
+	6,   // 19: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
+	123, // 20: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
+	124, // 21: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
+	16,  // 22: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
+	20,  // 23: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
+	21,  // 24: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
+	26,  // 25: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
+	26,  // 26: sluice.v1.TargetHistory.months:type_name -> sluice.v1.TargetDay
+	27,  // 27: sluice.v1.TargetDay.misses:type_name -> sluice.v1.TargetMiss
+	21,  // 28: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
+	30,  // 29: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
+	31,  // 30: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
+	34,  // 31: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
+	9,   // 32: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
+	36,  // 33: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
+	125, // 34: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
+	35,  // 35: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
+	126, // 36: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
+	39,  // 37: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
+	1,   // 38: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
+	11,  // 39: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
+	127, // 40: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
+	40,  // 41: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
+	41,  // 42: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
+	128, // 43: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
+	54,  // 44: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
+	54,  // 45: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
+	118, // 46: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
+	119, // 47: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
+	52,  // 48: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
+	120, // 49: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
+	53,  // 50: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
+	0,   // 51: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
+	58,  // 52: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
+	60,  // 53: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
+	56,  // 54: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
+	57,  // 55: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
+	55,  // 56: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
+	59,  // 57: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
+	0,   // 58: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
+	56,  // 59: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
+	57,  // 60: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
+	129, // 61: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
+	39,  // 62: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
+	12,  // 63: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
+	65,  // 64: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
+	66,  // 65: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
+	86,  // 66: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
+	30,  // 67: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
+	14,  // 68: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
+	15,  // 69: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
+	130, // 70: sluice.v1.GpuExplanation.steps:type_name -> sluice.v1.NextStep
+	65,  // 71: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
+	0,   // 72: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
+	54,  // 73: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
+	12,  // 74: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
+	0,   // 75: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
+	30,  // 76: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
+	130, // 77: sluice.v1.JobExplanation.steps:type_name -> sluice.v1.NextStep
+	130, // 78: sluice.v1.JobExplanation.actions:type_name -> sluice.v1.NextStep
+	72,  // 79: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
+	71,  // 80: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
+	80,  // 81: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
+	21,  // 82: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
+	31,  // 83: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
+	76,  // 84: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
+	80,  // 85: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
+	81,  // 86: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
+	76,  // 87: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
+	80,  // 88: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
+	82,  // 89: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
+	11,  // 90: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
+	11,  // 91: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
+	21,  // 92: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
+	31,  // 93: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
+	131, // 94: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
+	131, // 95: sluice.v1.PolicyPlan.week:type_name -> sluice.v1.DayCost
+	131, // 96: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
+	131, // 97: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	85,  // 98: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	87,  // 99: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	86,  // 100: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 101: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	91,  // 102: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	90,  // 103: sluice.v1.Fleet.places:type_name -> sluice.v1.PlaceMoney
+	87,  // 104: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	94,  // 105: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	95,  // 106: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	96,  // 107: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	97,  // 108: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	86,  // 109: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	101, // 110: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	103, // 111: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	100, // 112: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	102, // 113: sluice.v1.Money.days:type_name -> sluice.v1.MoneyDay
+	132, // 114: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	106, // 115: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	107, // 116: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	87,  // 117: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	108, // 118: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	132, // 119: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	115, // 120: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	116, // 121: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	117, // 122: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 123: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	32,  // 124: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	37,  // 125: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	133, // 126: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	42,  // 127: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	44,  // 128: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	46,  // 129: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	47,  // 130: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	48,  // 131: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	49,  // 132: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	50,  // 133: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	51,  // 134: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	61,  // 135: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	134, // 136: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	135, // 137: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	136, // 138: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
+	135, // 139: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
+	137, // 140: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	138, // 141: sluice.v1.Operator.ScaleService:input_type -> sluice.v1.ScaleServiceRequest
+	139, // 142: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	140, // 143: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	141, // 144: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	142, // 145: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	63,  // 146: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	67,  // 147: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	28,  // 148: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 149: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 150: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	69,  // 151: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	73,  // 152: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	143, // 153: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	144, // 154: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	145, // 155: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	146, // 156: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	147, // 157: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	74,  // 158: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	77,  // 159: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	79,  // 160: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	83,  // 161: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	88,  // 162: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	92,  // 163: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	148, // 164: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
+	98,  // 165: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	149, // 166: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	150, // 167: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	151, // 168: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	152, // 169: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	153, // 170: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	154, // 171: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	155, // 172: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	156, // 173: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	157, // 174: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	158, // 175: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	159, // 176: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	104, // 177: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	109, // 178: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 179: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	111, // 180: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	160, // 181: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	161, // 182: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	162, // 183: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	163, // 184: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	164, // 185: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	165, // 186: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	166, // 187: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	167, // 188: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	168, // 189: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	169, // 190: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	170, // 191: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	171, // 192: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	172, // 193: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	173, // 194: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	174, // 195: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	175, // 196: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	176, // 197: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	177, // 198: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	178, // 199: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	179, // 200: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	180, // 201: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	113, // 202: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 203: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	33,  // 204: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	38,  // 205: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	181, // 206: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	43,  // 207: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	45,  // 208: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	54,  // 209: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	54,  // 210: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	54,  // 211: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	54,  // 212: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	54,  // 213: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	54,  // 214: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	62,  // 215: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	182, // 216: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	183, // 217: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	184, // 218: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
+	183, // 219: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
+	185, // 220: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	185, // 221: sluice.v1.Operator.ScaleService:output_type -> sluice.v1.ApplyServiceResponse
+	186, // 222: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	187, // 223: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	187, // 224: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	188, // 225: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	64,  // 226: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	68,  // 227: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	29,  // 228: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 229: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 230: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	70,  // 231: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	81,  // 232: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	189, // 233: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	190, // 234: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	191, // 235: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	192, // 236: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	193, // 237: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	75,  // 238: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	78,  // 239: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	75,  // 240: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	84,  // 241: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	89,  // 242: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	93,  // 243: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	194, // 244: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
+	99,  // 245: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	195, // 246: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	196, // 247: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	197, // 248: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	198, // 249: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	199, // 250: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	200, // 251: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	201, // 252: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	202, // 253: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	203, // 254: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	204, // 255: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	205, // 256: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	105, // 257: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	110, // 258: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 259: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	112, // 260: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	206, // 261: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	207, // 262: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	208, // 263: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	209, // 264: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	208, // 265: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	210, // 266: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	211, // 267: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	212, // 268: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	213, // 269: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	213, // 270: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	214, // 271: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	215, // 272: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	216, // 273: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	217, // 274: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	218, // 275: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	219, // 276: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	220, // 277: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	221, // 278: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	222, // 279: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	223, // 280: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	224, // 281: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	114, // 282: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	203, // [203:283] is the sub-list for method output_type
+	123, // [123:203] is the sub-list for method input_type
+	123, // [123:123] is the sub-list for extension type_name
+	123, // [123:123] is the sub-list for extension extendee
+	0,   // [0:123] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }
@@ -12940,6 +12986,7 @@ func file_sluice_v1_operator_proto_init() {
 	file_sluice_v1_proof_proto_init()
 	file_sluice_v1_secret_proto_init()
 	file_sluice_v1_service_proto_init()
+	file_sluice_v1_step_proto_init()
 	file_sluice_v1_tenant_proto_init()
 	file_sluice_v1_token_proto_init()
 	file_sluice_v1_trend_proto_init()

@@ -82,7 +82,7 @@ function Place({ all, earns, scope, s }: { all: FleetRow[]; earns: PlaceMoney; s
         {list.length && booked && s.sites.length ? <CurtailButton /> : null}
         {!all.length ? <Act barred={adding} onClick={() => ask('node')}>Add a node…</Act> : null}
       </div>
-      {asking === 'node' && !adding && power.data ? <AddNode zones={power.data.zones} /> : null}
+      {asking === 'node' && !adding && power.data ? <AddNode /> : null}
       {list.length === 0 && broken?.length ? <section className="card" style={{ marginBottom: 14 }}>{needs}</section> : null}
       {list.length === 0 ? (
         <section className="card"><p className="note">{all.length ? `No device is at ${scope}.` : `No node has joined yet. ${adding ? 'An administrator adds a node here, or with: sluice token node --invite' : '“Add a node…” makes the command to run on it.'}`}</p></section>
