@@ -116,11 +116,11 @@ type Config struct {
 func (c *Config) defaults() error {
 	switch {
 	case !workload.ValidName(string(c.Node)):
-		return workload.Errorf(workload.Invalid, "node name %q: use 1 to 63 of a-z, 0-9 and -", c.Node)
+		return workload.Errorf(workload.Invalid, "node name %q: use 1 to 63 lower-case letters, digits or hyphens", c.Node)
 	case c.DataDir == "" || c.SelfPath == "":
 		return workload.Errorf(workload.Invalid, "the agent needs a data directory and the path of its own binary")
 	case c.VerifyPlan == nil:
-		return workload.Errorf(workload.Invalid, "the agent needs the authority that signs plans")
+		return workload.Errorf(workload.Invalid, "the agent needs the certificate authority that signs plans")
 	case c.TLS == nil && !c.Plaintext:
 		return workload.Errorf(workload.Invalid, "the agent needs a certificate")
 	}

@@ -95,7 +95,7 @@ func (a *Agent) checkDisk() error {
 		if path, is := errors.AsType[*os.PathError](err); is {
 			err = path.Err
 		}
-		err = workload.Errorf(workload.Unavailable, "%s takes no writes: %w", a.config.DataDir, err).Hint("make room on its disk, or repair it")
+		err = workload.Errorf(workload.Unavailable, "%s is not writable: %w", a.config.DataDir, err).Hint("make room on its disk, or repair it")
 	}
 	a.recordCheck(workload.CheckDisk, err)
 	return err

@@ -193,7 +193,7 @@ func (a *Agent) runInJob(id string, argv []string) (out, errOut string, err erro
 	for i := range said {
 		read[i].SetReadDeadline(time.Now().Add(keeperTimeout))
 		if _, err := io.Copy(&said[i], io.LimitReader(read[i], 4096)); err != nil {
-			return "", "", workload.Errorf(workload.Unavailable, "the job's keeper does not answer")
+			return "", "", workload.Errorf(workload.Unavailable, "the job's coordinating process does not answer")
 		}
 	}
 	return strings.TrimSpace(said[0].String()), strings.TrimSpace(said[1].String()), nil

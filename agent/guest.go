@@ -210,7 +210,7 @@ func (a *Agent) refuseVisit(dir string) error {
 		return nil // Without a spec there is no shim to visit.
 	}
 	if m, err := decodeMeta(spec.Meta); err == nil && lends(m.Run) {
-		return workload.Errorf(workload.Denied, "job %d lends its node, and takes neither commands nor signals", m.Run.Train.Job).Hint("use the guest's own tools")
+		return workload.Errorf(workload.Denied, "job %d lends its node, and takes neither commands nor signals", m.Run.Train.Job).Hint("use the tools of Kubernetes or Slurm instead")
 	}
 	return nil
 }

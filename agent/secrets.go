@@ -21,7 +21,7 @@ func (w *worker) addSecrets(spec *runner.Spec, order *workload.TrainOrder) error
 		return err
 	}
 	gone := func(name string) error {
-		return workload.Errorf(workload.NotFound, "secret %s is there no more", name).Hint("sluice secret set %s", name)
+		return workload.Errorf(workload.NotFound, "secret %s no longer exists", name).Hint("sluice secret set %s", name)
 	}
 	s := &shim.Secrets{Files: map[string][]byte{}, Registry: values[workload.RegistrySecret]}
 	for _, text := range asked.Secrets {

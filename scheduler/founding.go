@@ -59,7 +59,7 @@ func (c Config) checkFounding() error {
 		case id != "": // A person has just made this authority. The cluster will not follow another's etcd.
 			return nil
 		case time.Now().After(deadline):
-			return workload.Errorf(workload.Unavailable, "no cluster is founded before etcd shows that it belongs to no other: %w", err).
+			return workload.Errorf(workload.Unavailable, "cannot create a cluster without checking that etcd is unused: %w", err).
 				Hint("start etcd, check the server's --etcd-* settings, and start the server again")
 		}
 	}
@@ -79,7 +79,7 @@ func (o Restore) checkAuthority(f *backup.File) (former string, err error) {
 	case id == "":
 		return f.ClusterID, nil
 	case f.ClusterID != "" && id != f.ClusterID:
-		return "", workload.Errorf(workload.Conflict, "the backup is of the cluster with id %s, and the authority in %s is of %s", f.ClusterID, o.caDir(), id).
+		return "", workload.Errorf(workload.Conflict, "the backup is of the cluster with id %s, and the certificate authority in %s is of %s", f.ClusterID, o.caDir(), id).
 			Hint("take a backup and a ca directory of the same cluster")
 	}
 	return "", nil

@@ -40,7 +40,7 @@ func (d Disk) Save(w io.Writer) (_ raftlog.Found, err error) {
 	}
 	ca, err := identity.LoadCA(Restore{Dir: d.Dir, CADir: d.CADir}.caDir())
 	if err != nil {
-		return raftlog.Found{}, workload.Errorf(workload.KindOf(err), "the cluster's authority: %w", err).Hint("--ca-dir names its directory, as for the server")
+		return raftlog.Found{}, workload.Errorf(workload.KindOf(err), "the cluster's certificate authority: %w", err).Hint("--ca-dir names its directory, as for the server")
 	}
 	id, err := ca.ClusterID()
 	if err != nil {
@@ -87,7 +87,7 @@ func (d Disk) Recover(ctx context.Context, force bool) (self raftlog.Server, r R
 	}
 	if up := listening(ctx, others); !force && len(up) > 0 && len(up)+1 > len(found.Servers)/2 {
 		return self, r, workload.Errorf(workload.Conflict, "servers run at %s: with this one they are a majority, and need no recovery", strings.Join(up, ", ")).
-			Hint("start this server; or stop them for good, and repeat the command; --force skips this check")
+			Hint("start this server; or stop them permanently, and repeat the command; --force skips this check")
 	}
 	noted := state.DeedNoted{What: "rescued", Why: fmt.Sprintf("from the disk of server %s: %s", self.ID, lastKept(found.Last, f))}
 	if r, err = (Restore{ID: self.ID, Dir: d.Dir, CADir: d.CADir, Raft: self.Address, EtcdLater: true}).stage(ctx, f, noted); err != nil {

@@ -68,7 +68,7 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 	for _, e := range entries {
 		if !slices.Contains([]string{"ca", "identity", AdminToken, "lost+found", stagingDir}, e.Name()) {
 			return r, workload.Errorf(workload.Conflict, "%s holds %s: a backup is restored into an empty directory", o.Dir, e.Name()).
-				Hint("choose another directory; only ca, a copy of the cluster's authority, may be there already")
+				Hint("choose another directory; only ca, a copy of the cluster's certificate authority, may be there already")
 		}
 	}
 	former, err := o.checkAuthority(f)
@@ -168,7 +168,7 @@ func restoreHistory(h *history.Log, f *backup.File) (err error) {
 		return err
 	}
 	if _, whole := h.Contiguous(); !whole {
-		return workload.Errorf(workload.Invalid, "the history in the backup does not reach entry %d, where its state is", f.History.Index).Hint("take an older backup")
+		return workload.Errorf(workload.Invalid, "the history in the backup does not reach entry %d, where its state is", f.History.Index).Hint("use an older backup")
 	}
 	return nil
 }

@@ -108,7 +108,7 @@ func ParseMount(text string) (Mount, error) {
 		m.Path = parts[1]
 	}
 	if len(parts) > 2 || !path.IsAbs(m.Host) || !path.IsAbs(m.Path) || path.Clean(m.Path) == "/" || strings.ContainsRune(text, 0) {
-		return Mount{}, Errorf(Invalid, "%q is not a mount: write /NODE/PATH, /NODE/PATH:/CONTAINER/PATH, and :ro behind it", text)
+		return Mount{}, Errorf(Invalid, "%q is not a mount: write /NODE/PATH, /NODE/PATH:/CONTAINER/PATH, and :ro after it", text)
 	}
 	return m, nil
 }

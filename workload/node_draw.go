@@ -23,7 +23,7 @@ func ParseNodeDraw(text string) (NodeDraw, error) {
 	busy, busyErr := ParseWatts(strings.TrimSpace(second))
 	switch {
 	case idleErr != nil || busyErr != nil || idle < 0:
-		return NodeDraw{}, Errorf(Invalid, "%q is no draw: write one in whole watts, such as 150W, or the idle and the busy one, such as 1.2kW,3kW", text)
+		return NodeDraw{}, Errorf(Invalid, "%q is not a power draw: write whole watts, such as 150W, or the idle and the busy draw, such as 1.2kW,3kW", text)
 	case busy < idle:
 		return NodeDraw{}, Errorf(Invalid, "the busy draw %s is below the idle draw %s: write the idle one first", FormatWatts(busy), FormatWatts(idle))
 	case busy > MaxNodeWatts:

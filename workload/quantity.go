@@ -28,7 +28,7 @@ func typed(s string) string {
 // notRead is why a text is no quantity: the comma, where it has one.
 func notRead(what, s, otherwise string) *Error {
 	if strings.ContainsRune(s, ',') {
-		return Errorf(Invalid, "%s %q has a comma: write decimals with a point, and thousands without a mark", what, s)
+		return Errorf(Invalid, "%s %q has a comma: write decimals with a point, and thousands without a separator", what, s)
 	}
 	return Errorf(Invalid, "%s %q is not %s", what, s, otherwise)
 }

@@ -26,13 +26,13 @@ var words = map[Code]wording{
 	CodeStable: {
 		lead: []string{
 			"{better|use} would earn {gain} more, but the switch costs {switch costs}.",
-			"Job {job} goes on. Another use would earn {gain} more, too little to pay back the {stopping costs} of a stop within {horizon}.",
+			"Job {job} keeps running. Another use would earn {gain} more, too little to pay back the {stopping costs} of a stop within {horizon}.",
 			"A switch would earn {gain} more, but it costs {switch costs}.",
 			"A switch would not pay back in time.",
 		},
 		more: []string{"That takes {pays back in} to earn back, and Sluice looks only {horizon} ahead."},
 	},
-	CodeHeld: {lead: []string{"Sluice keeps its plan, because a new one would earn hardly more."}, more: []string{"No plan can earn over {gap} more."}},
+	CodeHeld: {lead: []string{"Sluice keeps its plan, because a new one would earn hardly more."}, more: []string{"The best possible plan would earn at most {gap} more."}},
 	CodeDwell: {lead: []string{
 		"It needs {needs|GPU}, but those that fit changed their use less than {dwell} ago.",
 		"The device changed its use less than {dwell} ago.",
@@ -67,6 +67,7 @@ var words = map[Code]wording{
 		},
 	},
 	CodeOffer: {lead: []string{
+		"Offer {offer} pays {pays to leave it} for leaving this power unused, while {best|use} would earn only {would net more} with it.",
 		"Offer {offer} pays {pays to leave it} for leaving this power unused.",
 		"An offer pays more for leaving this power unused.",
 	}},
@@ -93,9 +94,9 @@ var words = map[Code]wording{
 		"A person set an override.",
 	}},
 	CodeUnprofit: {lead: []string{
-		"Power is too dear: {best|use} would {would net|earn}. Parked, the device {parked nets|earns}.",
-		"Power is too dear: mining would lose {loses} more than parking.",
-		"Power is too dear for any use.",
+		"Power is too expensive: {best|use} would {would net|earn}. Parked, the device {parked nets|earns}.",
+		"Power is too expensive: mining would lose {loses} more than parking.",
+		"Power is too expensive for any use.",
 	}},
 	CodeNoPrice: {lead: []string{
 		"Sluice lacks {missing|the}.",
@@ -195,13 +196,13 @@ var words = map[Code]wording{
 		},
 		more: []string{
 			"The tenant has spent {spent} of {budget}, and the budget renews at {until}.",
-			"Set {would cost less with} to bound its cost.",
+			"Set {would cost less with} to limit its cost.",
 		},
 	},
 	CodeNotice: {
 		lead: []string{
-			"It takes {takes to stop} to stop, too long for a grid call of calendar {calendar} from {from}.",
-			"It could not stop in time for a grid call.",
+			"It takes {takes to stop} to stop, too long for a curtailment of calendar {calendar} from {from}.",
+			"It could not stop in time for a curtailment.",
 		},
 		more: []string{"The site may then draw {may be drawn then}, and would draw {would be}.", "The site may then draw {may be drawn then}."},
 	},
@@ -225,8 +226,8 @@ var words = map[Code]wording{
 		"It can never start, because its dependency can no longer be met.",
 	}},
 	CodeGroup: {lead: []string{
-		"Array {array} may run only {at once|job} at once.",
-		"Its array already runs as many jobs as it may.",
+		"Job array {array} may run only {at once|job} at once.",
+		"Its job array already runs as many jobs as it may.",
 	}},
 	CodeImage: {lead: []string{
 		"It waits for its image on {nodes|node}. The slowest, {slowest}, is {which is}.",
@@ -237,7 +238,7 @@ var words = map[Code]wording{
 	}, more: []string{"Sluice tries again at {next try}."}},
 
 	CodeCancelled: {lead: []string{"Cancelled by {by} from {from}.", "Cancelled by {by}.", "A person cancelled it."}},
-	CodeOnHold:    {lead: []string{"Held by {by}.", "A person holds it."}},
+	CodeOnHold:    {lead: []string{"Held by {by}.", "A person put it on hold."}},
 	CodeSuspended: {lead: []string{"Suspended by {by}.", "A person suspended it."}},
 	CodeRequeued:  {lead: []string{"Sent back to the queue by {by}.", "A person sent it back to the queue."}},
 	CodeContinued: {lead: []string{"Job {job}, which it submitted, continues its work.", "A job that it submitted continues its work."}},
@@ -323,7 +324,7 @@ var words = map[Code]wording{
 	CodeMinerMissing: {lead: []string{"Miner {miner} is not installed.", "Its miner is not installed."}},
 	CodeCrashLoop:    {lead: []string{"Miner {miner} keeps exiting.", "Its miner keeps exiting."}},
 	CodeLoginRefused: {lead: []string{"The device refuses Sluice's login."}},
-	CodeOrderRefused: {lead: []string{"The device refuses Sluice's orders."}},
+	CodeOrderRefused: {lead: []string{"The device refuses Sluice's commands."}},
 
 	CodeDemand: {
 		lead: []string{"The replicas follow the demand."},
@@ -355,7 +356,7 @@ var details = []string{
 	"{better|use} would earn {gain} more.",
 	"{best|use} would {would net|earn}.",
 	"{best|use} would earn {would net more} more.",
-	"Job {job} goes on, though another use would earn {gain} more.",
+	"Job {job} keeps running, though another use would earn {gain} more.",
 	"A switch would earn {gain} more.",
 	"The device waits to be measured on {waits to measure}.",
 	"{* brings|*} would earn {* brings}, and {all of it with} would already bring all of that.",
@@ -371,7 +372,7 @@ var details = []string{
 	"{reserved=0}",
 	"Sluice has reserved {reserved|GPU} for it.",
 	"It starts by {starts by}.",
-	"That has been so since {since}.",
+	"This has lasted since {since}.",
 
 	"The load is {load}, and each replica should carry {each}.",
 

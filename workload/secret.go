@@ -23,7 +23,7 @@ func ParseSecretUse(text string) (SecretUse, error) {
 		return u, Errorf(Invalid, "%q is not a secret: write its name, or VARIABLE=NAME", text)
 	}
 	if !variable.MatchString(u.Variable) || strings.HasPrefix(u.Variable, "SLUICE_") {
-		return u, Errorf(Invalid, "%q is not a variable that a secret may have: write VARIABLE=%s", u.Variable, u.Name)
+		return u, Errorf(Invalid, "%q is not allowed as a secret's variable: write VARIABLE=%s", u.Variable, u.Name)
 	}
 	return u, nil
 }

@@ -54,9 +54,9 @@ func (list Mountable) Permits(m Mount, resolve func(string) string) error {
 		readOnly = true
 	}
 	if readOnly {
-		return Errorf(Denied, "the tenant may only read %s", host).Hint("write :ro behind the mount")
+		return Errorf(Denied, "the tenant may only read %s", host).Hint("add :ro to the end of the mount")
 	}
-	return Errorf(Denied, "the tenant may not mount %s", host).Hint("its Tenant document lists under mounts: %s", strings.Join(list, ", "))
+	return Errorf(Denied, "the tenant may not mount %s", host).Hint("the Tenant document allows these mounts: %s", strings.Join(list, ", "))
 }
 
 // RegistrySecret is the name under which a node gets a tenant's registry credentials, along with a

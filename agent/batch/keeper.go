@@ -455,7 +455,7 @@ func (k *keeper) gather(ctx context.Context) error {
 			if ctx.Err() != nil {
 				return errors.New("the job was stopped before its nodes had met")
 			}
-			return fmt.Errorf("only %d of the job's %d nodes have called in within %s", len(k.peers)+1, len(k.nodes), assemble)
+			return fmt.Errorf("only %d of the job's %d nodes have connected within %s", len(k.peers)+1, len(k.nodes), assemble)
 		}
 	}
 	return nil

@@ -207,7 +207,7 @@ func dialSocket(dir string) (*link, error) {
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("the job's keeper does not answer: %w", err)
+		return nil, fmt.Errorf("the job's coordinating process does not answer: %w", err)
 	}
 	return newLink(conn), nil
 }

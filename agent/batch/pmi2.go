@@ -95,7 +95,7 @@ func readPMI2(in io.Reader) (map[string]string, error) {
 	}
 	n, err := strconv.Atoi(strings.TrimSpace(string(head)))
 	if err != nil || n < 0 || n > pmi2MaxMessage {
-		return nil, fmt.Errorf("%q is no length of a message", head)
+		return nil, fmt.Errorf("%q is not a length of a message", head)
 	}
 	text := make([]byte, n)
 	if _, err := io.ReadFull(in, text); err != nil {

@@ -567,7 +567,7 @@ func Step(env func(string) string, l Launch, label bool, out func(Source) io.Wri
 	for {
 		m, err := k.receive()
 		if err != nil {
-			return 1, fmt.Errorf("the job's keeper is gone: %w", err)
+			return 1, fmt.Errorf("the job's coordinating process is gone: %w", err)
 		}
 		switch m.Kind {
 		case kindOutput:

@@ -231,7 +231,7 @@ func (c *card) Reset(ctx context.Context, uuid string) error {
 	working := len(c.uses)
 	c.mu.Unlock()
 	if working > 0 {
-		return workload.Errorf(workload.Conflict, "another share of %s is at work", c.uuid)
+		return workload.Errorf(workload.Conflict, "another GPU slice of %s is in use", c.uuid)
 	}
 	c.repair.Lock()
 	defer c.repair.Unlock()

@@ -133,7 +133,7 @@ func (l *Lender) record(change func(*loan)) error {
 		return nil
 	}
 	if err := shim.WriteJSON(l.host.Dir, loanFile, next, true); err != nil {
-		return fmt.Errorf("the loan cannot be recorded: %w", err)
+		return fmt.Errorf("the lending of the node cannot be recorded: %w", err)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

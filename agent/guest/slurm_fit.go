@@ -63,7 +63,7 @@ func parseJobs(text string) ([]slurmJob, error) {
 	for line := range strings.Lines(text) {
 		f := strings.SplitN(strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\t"), "\t", jobColumns)
 		if len(f) != jobColumns || !jobID.MatchString(f[0]) {
-			return nil, fmt.Errorf("squeue printed a line that is no job: %q", workload.OneLine(line, 100))
+			return nil, fmt.Errorf("squeue printed a line that is not a job: %q", workload.OneLine(line, 100))
 		}
 		for i, value := range f {
 			if value == "(null)" || value == "N/A" {

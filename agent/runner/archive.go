@@ -170,7 +170,7 @@ func (in *Incoming) Unpack(r io.Reader) error {
 		name := path.Clean(h.Name)
 		switch {
 		case !filepath.IsLocal(name) || strings.HasPrefix(name, OwnPrefix):
-			return fmt.Errorf("%q is no part of a checkpoint", h.Name)
+			return fmt.Errorf("%q is not part of a checkpoint", h.Name)
 		case h.Typeflag == tar.TypeDir:
 			in.dirs = append(in.dirs, name)
 		case h.Typeflag == tar.TypeReg:

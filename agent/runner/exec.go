@@ -43,7 +43,7 @@ func execError(err error) error {
 		return workload.Errorf(workload.Invalid, "%s", err)
 	}
 	if refusal.UnknownOp {
-		return workload.Errorf(workload.Conflict, "the job was started by an agent that knew no visits").Hint("it takes them once it is started again: sluice job requeue JOB")
+		return workload.Errorf(workload.Conflict, "the job was started by an agent that is too old to run commands in it").Hint("restart the job to enable this: sluice job requeue JOB")
 	}
 	return workload.Errorf(workload.Invalid, "%s", refusal.Text)
 }

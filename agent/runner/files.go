@@ -40,7 +40,7 @@ func (r *Runner) InFiles(folder Folder, run, name string, use func(root *os.Root
 	}
 	defer f.Close()
 	if at := shim.RealPath(f); r.isSystemDir(at) {
-		return workload.Errorf(workload.Denied, "the job works in %s, which is no folder of its own", at).Hint("use sluice job exec")
+		return workload.Errorf(workload.Denied, "the job works in %s, which is not a folder of its own", at).Hint("use sluice job exec")
 	}
 	return reach.As(func() error {
 		root, err := os.OpenRoot(shim.Via(f))

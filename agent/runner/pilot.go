@@ -68,7 +68,7 @@ func (p *pilot) order(ctx context.Context, config Config, dir string) (<-chan er
 	}
 	c, answer := p.current, make(chan error, 1)
 	if len(c.waiting) >= maxPendingOrders {
-		return nil, fmt.Errorf("the pilot has %d orders to come to", len(c.waiting))
+		return nil, fmt.Errorf("the ASIC controller is busy, with %d commands waiting", len(c.waiting))
 	}
 	if len(c.waiting) == 0 {
 		c.lastProgress = time.Now()

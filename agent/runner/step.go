@@ -185,7 +185,7 @@ func ownDir(dir string, uid, gid uint32) error {
 		return err
 	}
 	if st, ok := info.Sys().(*syscall.Stat_t); !ok || !info.IsDir() || (st.Uid != 0 && st.Uid != uid) {
-		return workload.Errorf(workload.Denied, "%s is somebody else's", dir)
+		return workload.Errorf(workload.Denied, "%s belongs to another account", dir)
 	}
 	return os.Lchown(dir, int(uid), int(gid))
 }

@@ -64,7 +64,7 @@ func pinImage(ctx context.Context, image string) (string, error) {
 func execSluice(name string, args []string) error {
 	path, err := findSluice()
 	if err != nil {
-		return fmt.Errorf("%s is the program sluice's, which is neither beside this one nor on PATH", name)
+		return fmt.Errorf("%s needs the program sluice, which is neither in this program's folder nor on PATH", name)
 	}
 	return syscall.Exec(path, args, os.Environ())
 }

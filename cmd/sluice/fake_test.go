@@ -216,6 +216,9 @@ func (f *fakeServer) ListNodes(context.Context, *sluicev1.ListNodesRequest) (*sl
 		nodes[0].Processors, nodes[0].Memory = 64, 515_000<<20
 		nodes[1].Processors, nodes[1].Memory = 8, 32_000<<20
 	}
+	if f.mode == "drained" {
+		nodes[0].Maintenance = &sluicev1.NodeMaintenance{State: "drained"}
+	}
 	return &sluicev1.ListNodesResponse{Nodes: nodes}, nil
 }
 

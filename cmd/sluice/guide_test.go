@@ -3,12 +3,14 @@ package main
 import (
 	"bytes"
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
@@ -99,6 +101,43 @@ func TestHelpBeginsWithAFirstStepAndEndsWithExitCodes(t *testing.T) {
 		var found bool
 		if _, rest, found = strings.Cut(rest, want); !found {
 			t.Fatalf("want %q next in:\n%s", want, out.String())
+		}
+	}
+}
+
+func TestHelpKeepsToTheVocabulary(t *testing.T) {
+	t.Parallel()
+	banned := regexp.MustCompile(`(?i)\b(asleep|(at|or) rest|the page|the ledger|gross|net income|hall without Sluice|orders|grid calls?|` +
+		`obligations?|the bound|(the|an|cluster's) authority|a lead|sweeps?|(the|a) least|dear(er)?|mend(s|ed)?|judged by)\b|; without it`)
+	eachVerb(newRoot(offlineApp(&bytes.Buffer{})), func(cmd *cobra.Command) {
+		texts := []string{cmd.Short, cmd.Long}
+		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { texts = append(texts, f.Usage) })
+		for _, text := range texts {
+			if word := banned.FindString(strings.ReplaceAll(text, "\n", " ")); word != "" {
+				t.Errorf("%s: got %q in %q, want the manual's word for it", cmd.CommandPath(), word, text)
+			}
+		}
+	})
+}
+
+func TestAFormerFlagIsHiddenAndSharesItsValue(t *testing.T) {
+	t.Parallel()
+	root := newRoot(offlineApp(&bytes.Buffer{}))
+	for _, c := range []struct{ verb, given, former, want string }{
+		{"gpu release", "--reason=fan", "because", "fan"},
+		{"policy apply", "--reason=fan", "comment", "fan"},
+		{"report close", "--reason=fan", "note", "fan"},
+		{"payment import", "--dry-run", "check", "true"},
+	} {
+		cmd, _, err := root.Find(strings.Fields(c.verb))
+		if err == nil {
+			err = cmd.ParseFlags([]string{c.given})
+		}
+		if err != nil {
+			t.Fatalf("%s %s: %v", c.verb, c.given, err)
+		}
+		if f := cmd.Flag(c.former); !f.Hidden || f.Value.String() != c.want {
+			t.Errorf("%s %s: got --%s=%s, hidden %t; want %s, hidden", c.verb, c.given, c.former, f.Value, f.Hidden, c.want)
 		}
 	}
 }

@@ -29,14 +29,14 @@ import (
 )
 
 const introduction = `Sluice schedules the GPUs and ASICs of a data centre. Minute by minute it gives
-each device the use that pays best: mining, an AI job or rest.
+each device the use that pays best: mining, an AI job or parking.
 
 First steps:
   sluice dev           Watch a simulated fleet; it needs no hardware
   sluice status        See what the fleet does and earns
   sluice VERB --help   Read about one verb`
 
-const serversHelp = `Servers are found by --addr, SLUICE_ADDR, the context file
+const serversHelp = `Sluice takes the servers' addresses from --addr, SLUICE_ADDR, the context file
 $XDG_CONFIG_HOME/sluice/config.yaml, or 127.0.0.1:7070, in this order.
 SLUICE_CACERT names the file with the servers' CA, and SLUICE_TOKEN or
 SLUICE_TOKEN_FILE the token.`
@@ -44,7 +44,7 @@ SLUICE_TOKEN_FILE the token.`
 const exitHelp = `Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 conflict, 5 not allowed,
 6 unreachable, no leader or timeout, 7 invalid, 8 accepted but not placeable
 now, 9 changes found (with --exit-code), 130 interrupted. "job wait" gives the
-job's own.`
+job's own exit code.`
 
 type verb = func(*command.App) *cobra.Command
 
@@ -90,7 +90,7 @@ func execute(ctx context.Context, a *command.App, args []string) int {
 func newRoot(a *command.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:           "sluice",
-		Short:         "Give every GPU and ASIC the use that pays best: mining, an AI job or rest",
+		Short:         "Give every GPU and ASIC the use that pays best: mining, an AI job or parking",
 		Long:          introduction,
 		Version:       release.Version(),
 		SilenceErrors: true,

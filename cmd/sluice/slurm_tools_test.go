@@ -274,7 +274,7 @@ func TestSlurmToolsSayWhatTheyLeaveOut(t *testing.T) {
 		{"squeue -t DONE", "Invalid job state specified: DONE", 1},
 		{"squeue -o %@", "Invalid job format specification: @", 1},
 		{"squeue -s", "squeue: error: -s: the servers keep no list of steps", 1},
-		{"squeue -M other", "squeue: warning: -M is not looked at", 0},
+		{"squeue -M other", "squeue: warning: -M is ignored", 0},
 		{"squeue --clusters=all", "", 0},
 		{"sacct -o jobid,maxvmsize", "sacct: warning: not recorded, and left empty: MaxVMSize", 0},
 		{"sacct -n -j 101.0", "sacct: warning: 101.0: what srun starts is not recorded apart", 0},

@@ -28,7 +28,7 @@ func (o *operator) ListAudit(ctx context.Context, req *sluicev1.ListAuditRequest
 	case req.GetLimit() < 0 || req.GetLimit() > maxChanges:
 		return nil, workload.Errorf(workload.Invalid, "limit: must be between 1 and %d", maxChanges)
 	case q.To != 0 && q.To <= q.From:
-		return nil, workload.Errorf(workload.Invalid, "to_ms: lies before from_ms")
+		return nil, workload.Errorf(workload.Invalid, "to_ms: must not be before from_ms")
 	case req.GetLimit() == 0:
 		q.MaxRows = defaultChanges
 	}
@@ -47,7 +47,7 @@ func (o *operator) ListAudit(ctx context.Context, req *sluicev1.ListAuditRequest
 	}
 	kept := o.core.Changes()
 	if kept == nil {
-		return nil, workload.Errorf(workload.Unavailable, "this server keeps no list of changes")
+		return nil, workload.Errorf(workload.Unavailable, "this server keeps no audit log")
 	}
 	most := q.MaxRows
 	q.MaxRows++
@@ -102,7 +102,7 @@ func changeID(field, text string) (index uint64, part int, err error) {
 	index, err1 := strconv.ParseUint(a, 10, 63)
 	part, err2 := strconv.Atoi(b)
 	if err1 != nil || err2 != nil || index == 0 || part < 0 {
-		return 0, 0, workload.Errorf(workload.Invalid, "%s: %.80q names no change", field, text).Hint("it looks like 1204.0")
+		return 0, 0, workload.Errorf(workload.Invalid, "%s: %.80q names no change", field, text).Hint("a change id looks like 1204.0; see sluice audit list -o wide")
 	}
 	return index, part, nil
 }

@@ -156,7 +156,7 @@ func parseConditions(where []string) (map[books.Key]string, error) {
 			return nil, workload.Errorf(workload.Invalid, "where: %q is not KEY=VALUE", w).Hint("such as site=bratsk-1")
 		}
 		if old, twice := out[books.Key(key)]; twice && old != value {
-			return nil, workload.Errorf(workload.Invalid, "where: %s is to be both %q and %q", key, old, value).Hint("ask once by %s, and take the rows you want", key)
+			return nil, workload.Errorf(workload.Invalid, "where: %s cannot be both %q and %q", key, old, value).Hint("group the report by %s, and pick the rows that you need", key)
 		}
 		out[books.Key(key)] = value
 	}
@@ -177,7 +177,7 @@ func (d date) String() string { return time.Time(d).Format(time.DateOnly) }
 func (o *operator) dateRange(v *state.View, from, to string) (first, last date, err error) {
 	if from == "" {
 		if to != "" {
-			return first, last, workload.Errorf(workload.Invalid, "to: from when on?").Hint("give from as well")
+			return first, last, workload.Errorf(workload.Invalid, "to: needs a start date").Hint("give from as well")
 		}
 		now, _ := o.clock(v)
 		begin, _ := v.Policy.Month(now)
@@ -188,7 +188,7 @@ func (o *operator) dateRange(v *state.View, from, to string) (first, last date, 
 		return first, last, err
 	}
 	if _, last, err = parsePeriod("to", to); err == nil && time.Time(last).Before(time.Time(first)) {
-		err = workload.Errorf(workload.Invalid, "to: %s lies before %s", to, from)
+		err = workload.Errorf(workload.Invalid, "to: %s is before %s", to, from)
 	}
 	return first, last, err
 }
@@ -203,7 +203,7 @@ func parsePeriod(field, text string) (first, last date, err error) {
 			return date(t), date(t.AddDate(form.years, form.months, form.days-1)), nil
 		}
 	}
-	return first, last, workload.Errorf(workload.Invalid, "%s: %q is no day, month or year", field, text).Hint("such as 2026-11-03, 2026-11 or 2026")
+	return first, last, workload.Errorf(workload.Invalid, "%s: %q is not a day, month or year", field, text).Hint("for example, 2026-11-03, 2026-11 or 2026")
 }
 
 func booksRow(by []books.Key, r books.Row) *sluicev1.BooksRow {

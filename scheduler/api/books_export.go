@@ -35,7 +35,7 @@ func (o *operator) datev(ctx context.Context, req *sluicev1.ExportBooksRequest) 
 	}
 	switch t := m.GetTotal(); {
 	case t.GetUnpricedWh() > 0 || t.GetUnpricedMiningMs() > 0:
-		return nil, workload.Errorf(workload.Conflict, "a price of these days is still missing").Hint("`sluice doctor` names the feed; take other months meanwhile")
+		return nil, workload.Errorf(workload.Conflict, "a price of these days is still missing").Hint("`sluice doctor` shows which feed lacks the price; until then, export other months")
 	case len(m.GetRows()) == 0:
 		return nil, workload.Errorf(workload.NotFound, "nothing is booked in these days; simulated devices are left out").Hint("--where kind=simulated writes the journal for them alone")
 	}
@@ -45,7 +45,7 @@ func (o *operator) datev(ctx context.Context, req *sluicev1.ExportBooksRequest) 
 
 func (o *operator) workbook(ctx context.Context, req *sluicev1.ExportBooksRequest) (*sluicev1.BooksFile, error) {
 	if len(req.GetWhere()) > 0 {
-		return nil, workload.Errorf(workload.Invalid, "where: a workbook has all of its days").Hint("sluice report pnl --where %s -o xlsx", req.GetWhere()[0])
+		return nil, workload.Errorf(workload.Invalid, "where: a workbook cannot be filtered").Hint("sluice report pnl --where %s -o xlsx", req.GetWhere()[0])
 	}
 	var p export.Period
 	var err error

@@ -57,8 +57,8 @@ func TestBooksOfDaysMonthsAndYears(t *testing.T) {
 		req  *sluicev1.GetBooksRequest
 		says string
 	}{
-		{&sluicev1.GetBooksRequest{From: "November"}, `from: "November" is no day, month or year`}, {&sluicev1.GetBooksRequest{From: "2026-02-30"}, "is no day"},
-		{&sluicev1.GetBooksRequest{From: "2026-11", To: "2026-10"}, "to: 2026-10 lies before 2026-11"}, {&sluicev1.GetBooksRequest{To: "2026-10"}, "from when on"},
+		{&sluicev1.GetBooksRequest{From: "November"}, `from: "November" is not a day, month or year`}, {&sluicev1.GetBooksRequest{From: "2026-02-30"}, "is not a day"},
+		{&sluicev1.GetBooksRequest{From: "2026-11", To: "2026-10"}, "to: 2026-10 is before 2026-11"}, {&sluicev1.GetBooksRequest{To: "2026-10"}, "needs a start date"},
 		{&sluicev1.GetBooksRequest{By: []string{"weather"}}, `reports cannot be grouped or filtered by "weather"`}, {&sluicev1.GetBooksRequest{Where: []string{"site"}}, "is not KEY=VALUE"},
 		{&sluicev1.GetBooksRequest{By: []string{strings.Repeat("day,", 99) + "day"}}, "names 100 keys"},
 		{&sluicev1.GetBooksRequest{Where: []string{"site=a", "site=b"}}, `both "a" and "b"`},

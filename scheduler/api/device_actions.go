@@ -26,7 +26,7 @@ func (o *operator) TendDevices(ctx context.Context, req *sluicev1.TendDevicesReq
 		return nil, workload.Errorf(workload.Invalid, "action: %.80q is not one of locate, dark, reboot", req.GetAction())
 	}
 	if n := len(req.GetDevices()); n == 0 || n > maxTended {
-		return nil, workload.Errorf(workload.Invalid, "devices: names %d; between 1 and %d can be seen to at once", n, maxTended)
+		return nil, workload.Errorf(workload.Invalid, "devices: got %d, but a request must name between 1 and %d", n, maxTended)
 	}
 	v, caller := o.core.View(), identity.CallerFrom(ctx)
 	byNode := map[workload.NodeID][]string{}
@@ -101,7 +101,7 @@ func (o *operator) sendAction(ctx context.Context, node workload.NodeID, order *
 		case err != nil:
 			return failed(workload.Errorf(workload.Unavailable, "%s was cut off before it reported the outcome", node))
 		case m.GetEnd().GetError() != "":
-			return failed(workload.Errorf(workload.Unavailable, "%s: %s", node, m.GetEnd().GetError()).Hint("install this version there"))
+			return failed(workload.Errorf(workload.Unavailable, "%s: %s", node, m.GetEnd().GetError()).Hint("upgrade the agent on that node"))
 		case m.GetEnd() != nil:
 			return m.GetEnd().GetTended()
 		}

@@ -44,14 +44,14 @@ func (o *operator) execJob(stream sluicev1.Operator_ExecJobServer) error {
 	}
 	c := first.GetCommand()
 	if c == nil || len(c.GetArgv()) == 0 || c.GetArgv()[0] == "" {
-		return workload.Errorf(workload.Invalid, "argv: the first message names the job and its command")
+		return workload.Errorf(workload.Invalid, "argv: the first message must name the job and its command")
 	}
 	size := 0
 	for _, text := range slices.Concat(c.GetArgv(), c.GetEnv()) {
 		size += len(text)
 	}
 	if size > maxCommand {
-		return workload.Errorf(workload.Invalid, "argv: a command and its variables may have %d KiB", maxCommand>>10).Hint("put longer text into a file, or pass it as input")
+		return workload.Errorf(workload.Invalid, "argv: a command and its variables may have at most %d KiB", maxCommand>>10).Hint("put longer text into a file, or pass it as input")
 	}
 	j, err := o.target(ctx, identity.Control, c.GetId())
 	if err != nil {
@@ -210,7 +210,7 @@ func (o *operator) SignalJob(ctx context.Context, req *sluicev1.SignalJobRequest
 		return nil, workload.Errorf(workload.Invalid, "scope: %q is not one of steps, script, all", req.GetScope())
 	}
 	if req.GetStep() < 0 || (req.Step != nil && req.GetScope() != "" && req.GetScope() != "steps") {
-		return nil, workload.Errorf(workload.Invalid, "step: is a number from 0, and goes without a scope")
+		return nil, workload.Errorf(workload.Invalid, "step: must be 0 or more, and given without a scope")
 	}
 	if ctx, leader, elsewhere := o.leader(ctx); elsewhere {
 		return leader.SignalJob(ctx, req)
@@ -287,5 +287,5 @@ func (o *operator) signalNode(ctx context.Context, node workload.NodeID, order *
 }
 
 func lostSignal(node workload.NodeID) error {
-	return workload.Errorf(workload.Unavailable, "%s was cut off before it reported the signal's outcome", node).Hint("look at the job before you send it again")
+	return workload.Errorf(workload.Unavailable, "%s was cut off before it reported the signal's outcome", node).Hint("check whether the job got the signal before you send it again")
 }

@@ -65,7 +65,7 @@ func (o *operator) UndoImport(ctx context.Context, req *sluicev1.UndoImportReque
 // paymentsOfImport lists what one file told, whether it counts or not.
 func paymentsOfImport(ctx context.Context, kept *books.Books, req *sluicev1.ListPaymentsRequest, currency string) (*sluicev1.ListPaymentsResponse, error) {
 	if req.GetFrom()+req.GetTo()+req.GetCoin() != "" {
-		return nil, workload.Errorf(workload.Invalid, "an import is listed whole").Hint("leave out the days and the coin")
+		return nil, workload.Errorf(workload.Invalid, "the payments of one import cannot be filtered").Hint("leave out the days and the coin")
 	}
 	i, err := kept.Import(ctx, req.GetImportId())
 	if err != nil {

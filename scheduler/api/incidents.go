@@ -121,7 +121,7 @@ const leaderWait = 2 * time.Second
 // does not answer, this server tells what it sees itself.
 func (o *operator) ListIncidents(ctx context.Context, req *sluicev1.ListIncidentsRequest) (*sluicev1.ListIncidentsResponse, error) {
 	if kind := incident.Kind(req.GetKind()); kind != "" && !slices.Contains(incident.Kinds, kind) {
-		return nil, workload.Errorf(workload.Invalid, "kind: %.40q is no kind of incident", kind).Hint("kinds are %s", kindNames())
+		return nil, workload.Errorf(workload.Invalid, "kind: %.40q is not a kind of incident", kind).Hint("kinds are %s", kindNames())
 	}
 	asked, cancel := context.WithTimeout(ctx, leaderWait)
 	defer cancel()

@@ -95,7 +95,7 @@ func (o *operator) filesTarget(ctx context.Context, do identity.Action, job, nam
 		return j, err
 	}
 	if len(name) > maxPath || strings.ContainsRune(name, 0) {
-		return j, workload.Errorf(workload.Invalid, "path: may have %d bytes, and no NUL", maxPath)
+		return j, workload.Errorf(workload.Invalid, "path: may have at most %d bytes, and no NUL", maxPath)
 	}
 	o.while(ctx, do, j)
 	return j, nil
@@ -175,7 +175,7 @@ func (o *operator) writeJobFiles(stream sluicev1.Operator_WriteJobFilesServer) e
 	}
 	req := first.GetFiles()
 	if req == nil {
-		return workload.Errorf(workload.Invalid, "files: the first message names the job and the path")
+		return workload.Errorf(workload.Invalid, "files: the first message must name the job and the path")
 	}
 	j, err := o.filesTarget(ctx, identity.Control, req.GetId(), req.GetPath())
 	if err != nil {

@@ -186,7 +186,7 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	o.warnOfJob(ctx, v, spec)
 	warned := slices.Concat(warnings(v, spec), admitted.Warnings, whole, oneNode)
 	if array != nil && !v.Has(state.FeatureJobArrays) {
-		return nil, workload.Errorf(workload.Invalid, "array: older servers of this cluster know none").Hint("submit one job for each index, or upgrade them: sluice cluster status")
+		return nil, workload.Errorf(workload.Invalid, "array: older servers of this cluster do not support job arrays").Hint("submit one job for each index, or upgrade them: sluice cluster status")
 	}
 	reserved, refusal := o.reserve(ctx, file, req.GetDocument(), spec)
 	if req.GetDryRun() {

@@ -13,14 +13,14 @@ import (
 // cancelJobs cancels several jobs by one command of the log, and answers with the first.
 func (o *operator) cancelJobs(ctx context.Context, req *sluicev1.CancelJobRequest) (*sluicev1.Job, error) {
 	if n := len(req.GetIds()); n > workload.MaxCancelled {
-		return nil, workload.Errorf(workload.Invalid, "ids: names %d jobs, and a call takes %d", n, workload.MaxCancelled).Hint("cancel them in several calls")
+		return nil, workload.Errorf(workload.Invalid, "ids: names %d jobs, but a request takes at most %d", n, workload.MaxCancelled).Hint("cancel them in several requests")
 	}
 	if err := o.core.CaughtUp(ctx); err != nil {
 		return nil, err
 	}
 	v := o.core.View()
 	if !v.Has(state.FeatureJobControl) {
-		return nil, workload.Errorf(workload.Invalid, "ids: older servers of this cluster cancel one job a call").Hint("cancel them one by one, or upgrade them: sluice cluster status")
+		return nil, workload.Errorf(workload.Invalid, "ids: older servers of this cluster cancel only one job per request").Hint("cancel them one by one, or upgrade them: sluice cluster status")
 	}
 	texts := req.GetIds()
 	if req.GetId() != "" {

@@ -23,7 +23,7 @@ func (o *operator) ListJobs(ctx context.Context, req *sluicev1.ListJobsRequest) 
 	}
 	after, err := strconv.ParseUint(req.GetAfter(), 10, 64)
 	if err != nil && req.GetAfter() != "" {
-		return nil, workload.Errorf(workload.Invalid, "after: %.40q is not the id of a job", req.GetAfter()).Hint("take it from next of the page before")
+		return nil, workload.Errorf(workload.Invalid, "after: %.40q is not the id of a job", req.GetAfter()).Hint("use the field next of the previous page")
 	}
 	if err := checkListedIDs(req.GetIds()); err != nil {
 		return nil, err
@@ -82,7 +82,7 @@ func checkListedIDs(ids []string) error {
 		named += 1 + strings.Count(id, ",")
 	}
 	if named > maxListedIDs {
-		return workload.Errorf(workload.Invalid, "ids: names %d jobs or indices, more than %d", named, maxListedIDs).Hint("ask in several calls")
+		return workload.Errorf(workload.Invalid, "ids: names %d jobs or indices, more than %d", named, maxListedIDs).Hint("ask in several requests")
 	}
 	return nil
 }

@@ -79,10 +79,10 @@ func updatedSpec(s workload.Spec, req *sluicev1.UpdateJobRequest) (workload.Spec
 	}
 	if g := req.Gpus; g != nil || req.PerNode != nil {
 		if s.Run.Env[slurm.VarParts] != "" {
-			return s, workload.Errorf(workload.Invalid, "gang: a job of unlike parts keeps its nodes and GPUs, which are shared out between them").Hint("cancel it and submit it again")
+			return s, workload.Errorf(workload.Invalid, "gang: the nodes and GPUs of a heterogeneous job cannot be changed").Hint("cancel it and submit it again")
 		}
 		if s.Gang.Elastic != nil {
-			return s, workload.Errorf(workload.Invalid, "gang.elastic: the width of an elastic job cannot be changed").Hint("cancel it and submit it again")
+			return s, workload.Errorf(workload.Invalid, "gang.elastic: the number of GPUs of an elastic job cannot be changed").Hint("cancel it and submit it again")
 		}
 		oneNode := staysOnOneNode(s)
 		if g != nil {
@@ -97,7 +97,7 @@ func updatedSpec(s workload.Spec, req *sluicev1.UpdateJobRequest) (workload.Spec
 	}
 	if req.Parallel != nil {
 		if s.Group == nil {
-			return s, workload.Errorf(workload.Invalid, "group: job %s is no part of an array", req.GetId())
+			return s, workload.Errorf(workload.Invalid, "group: job %s is not in a job array", req.GetId())
 		}
 		limit := *s.Group
 		limit.Parallel = int(min(max(req.GetParallel(), -1), workload.MaxGang))

@@ -48,7 +48,7 @@ func (o *operator) FinishLogin(ctx context.Context, req *sluicev1.FinishLoginReq
 	}
 	interval := time.Duration(req.GetIntervalMs()) * time.Millisecond
 	if req.GetDeviceCode() == "" || interval < 0 || interval > maxLoginInterval {
-		return nil, workload.Errorf(workload.Invalid, "device_code, interval_ms: are not those of BeginLogin")
+		return nil, workload.Errorf(workload.Invalid, "device_code, interval_ms: must be the values that BeginLogin returned")
 	}
 	who, done, err := p.Await(ctx, req.GetDeviceCode(), interval, max(loginWait, interval+loginWait/2))
 	if err != nil || !done {

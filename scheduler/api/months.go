@@ -64,7 +64,7 @@ func addSigned(ctx context.Context, kept *books.Books, m *sluicev1.Month, c stat
 func (o *operator) CloseMonth(ctx context.Context, req *sluicev1.CloseMonthRequest) (*sluicev1.Month, error) {
 	first, last, err := parsePeriod("month", req.GetMonth())
 	if err != nil || len(req.GetMonth()) != len("2006-01") {
-		return nil, workload.Errorf(workload.Invalid, "month: %q is no month", req.GetMonth()).Hint("such as 2026-11")
+		return nil, workload.Errorf(workload.Invalid, "month: %q is not a month", req.GetMonth()).Hint("such as 2026-11")
 	}
 	if len(req.GetNote()) > maxNote {
 		return nil, workload.Errorf(workload.Invalid, "note: is longer than %d bytes", maxNote)
@@ -91,7 +91,7 @@ func (o *operator) CloseMonth(ctx context.Context, req *sluicev1.CloseMonthReque
 	}
 	if t := rows[0].Totals; t.UnpricedWattHours+t.UnpricedMiningMillis > 0 && !req.GetUnpriced() {
 		return nil, workload.Errorf(workload.Conflict, "a price of %s is still missing", req.GetMonth()).
-			Hint("`sluice doctor` names the feed; or close it all the same, with --unpriced: the price comes as a correction")
+			Hint("`sluice doctor` shows which feed lacks the price; or close the month with --unpriced, and the price is booked later as a correction")
 	}
 	digest, through, err := kept.Digest(ctx, month)
 	if err != nil {

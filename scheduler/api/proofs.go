@@ -29,7 +29,7 @@ func (o *operator) powerRecord(ctx context.Context) (*state.View, *power.Record,
 	case kept == nil:
 		return nil, nil, workload.Errorf(workload.Unavailable, "this server keeps no record of power")
 	case !v.Has(state.FeaturePowerRecord):
-		return nil, nil, workload.Errorf(workload.Conflict, "the cluster records no draw while it stays with the commands of an older release").Hint("sluice cluster raise")
+		return nil, nil, workload.Errorf(workload.Conflict, "the cluster records no draw until you finalise the upgrade").Hint("sluice cluster raise")
 	default:
 		return v, kept, nil
 	}
@@ -72,7 +72,7 @@ func (o *operator) ListCalls(ctx context.Context, req *sluicev1.ListCallsRequest
 	from, until := daysAt(first, last, time.UTC)
 	calls := q.Calls(workload.SiteName(req.GetSite()), from-zones, until+zones, metering.MaxCalls+1)
 	if len(calls) > metering.MaxCalls {
-		return nil, workload.Errorf(workload.Invalid, "these days have more than %d calls", metering.MaxCalls).Hint("ask for fewer days, or for one site")
+		return nil, workload.Errorf(workload.Invalid, "this period has more than %d curtailments", metering.MaxCalls).Hint("ask for fewer days, or for one site")
 	}
 	m := &sluicev1.ListCallsResponse{Partial: kept.Missing() > 0}
 	for _, c := range calls {
@@ -149,10 +149,10 @@ func (o *operator) GetQuarters(ctx context.Context, req *sluicev1.GetQuartersReq
 		all, rows = append(all, a), rows+max(int64(a.Until-a.From), 0)/metering.QuarterMillis
 	}
 	if hall != "" && all == nil && q.Err() == nil {
-		return nil, workload.Errorf(workload.NotFound, "no draw of a hall %.80q is on record", hall).Hint("sluice node list shows the halls")
+		return nil, workload.Errorf(workload.NotFound, "no power draw is recorded for hall %.80q", hall).Hint("sluice node list shows the halls")
 	}
 	if rows > maxBooksRows {
-		return nil, workload.Errorf(workload.Invalid, "these days have %d quarters, more than %d", rows, maxBooksRows).Hint("ask for fewer days, or for one site")
+		return nil, workload.Errorf(workload.Invalid, "this period has %d quarter-hours; the maximum is %d", rows, maxBooksRows).Hint("ask for fewer days, or for one site")
 	}
 	m := &sluicev1.Quarters{Partial: kept.Missing() > 0}
 	for _, a := range all {

@@ -25,7 +25,7 @@ const (
 // propose keeps a change until another person has approved it.
 func (o *operator) propose(ctx context.Context, v *state.View, c change.Change, req *sluicev1.ApplyPolicyRequest, m *sluicev1.ApplyPolicyResponse) error {
 	if len(req.GetDocument()) > maxProposed {
-		return workload.Errorf(workload.Exhausted, "%d bytes are too many for a change that waits for another person; at most %d", len(req.GetDocument()), maxProposed).Hint("propose it in parts")
+		return workload.Errorf(workload.Exhausted, "%d bytes are too many for a change that needs approval; at most %d", len(req.GetDocument()), maxProposed).Hint("propose it in parts")
 	}
 	if _, err := o.preview(ctx, v, c); err != nil { // which is noted with it
 		return err
@@ -45,7 +45,7 @@ func (o *operator) propose(ctx context.Context, v *state.View, c change.Change, 
 		p = state.Proposal{ID: index, Expires: part.Wall().Add(proposalTTL)}
 		m.Proposal = &sluicev1.Proposal{Id: strconv.FormatUint(index, 10), By: identity.CallerFrom(ctx).Actor(), ExpiresMs: int64(p.Expires), Digest: digest}
 	default:
-		return workload.Errorf(workload.Conflict, "change %d was judged at once", index).Hint("sluice audit list change/%d", index)
+		return workload.Errorf(workload.Conflict, "change %d has already been approved or rejected", index).Hint("sluice audit list change/%d", index)
 	}
 	m.Notes = append(m.Notes, fmt.Sprintf("not in force: another person has to approve it until %s: sluice policy approve %d", p.Expires.Time().UTC().Format(time.RFC3339), p.ID))
 	return nil
@@ -93,7 +93,7 @@ func (o *operator) ListProposals(ctx context.Context, req *sluicev1.ListProposal
 func findProposal(v *state.View, id string) (state.Proposal, error) {
 	number, err := strconv.ParseUint(strings.TrimPrefix(id, "change/"), 10, 64)
 	if err != nil {
-		return state.Proposal{}, workload.Errorf(workload.Invalid, "id: %.40q is no proposal", id).Hint("sluice policy proposals lists them by number")
+		return state.Proposal{}, workload.Errorf(workload.Invalid, "id: %.40q is not a proposal", id).Hint("sluice policy proposals lists them by number")
 	}
 	p, ok := v.Proposal(number)
 	if !ok {
@@ -115,7 +115,7 @@ func (o *operator) JudgeProposal(ctx context.Context, req *sluicev1.JudgeProposa
 		return nil, workload.Errorf(workload.Invalid, "why: is longer than %d bytes", maxNote)
 	}
 	if req.GetDigest() != "" && req.GetDigest() != p.Digest {
-		return nil, workload.Errorf(workload.Conflict, "digest: change %d has %s", p.ID, p.Digest).Hint("look at it again: sluice policy proposals %d", p.ID)
+		return nil, workload.Errorf(workload.Conflict, "digest: change %d has a different digest, %s", p.ID, p.Digest).Hint("check it again: sluice policy proposals %d", p.ID)
 	}
 	caller := identity.CallerFrom(ctx)
 	judged := &state.ProposalDecided{ID: p.ID, Approve: !req.GetReject(), Why: req.GetWhy()}

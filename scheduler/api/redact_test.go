@@ -142,7 +142,7 @@ func TestAChangeNamesWhoGainsAndLoses(t *testing.T) {
 		}
 		return strings.Join(m.Notes, "\n")
 	}
-	if got := plan("", "RoleBinding/lars"); got != "lars loses jobs and secrets of tenant red; the lead of tenant red" {
+	if got := plan("", "RoleBinding/lars"); got != "lars loses jobs and secrets of tenant red; the admin role of tenant red" {
 		t.Errorf("a binding goes: %s", got)
 	}
 	const optional = "{kind: Cluster, name: default, bindings: optional}"

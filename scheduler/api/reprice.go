@@ -18,13 +18,13 @@ func (o *operator) Reprice(ctx context.Context, req *sluicev1.RepriceRequest) (*
 	v := o.core.View()
 	switch n := len(req.GetSites()) + len(req.GetCoins()); {
 	case req.GetFrom() == "":
-		return nil, workload.Errorf(workload.Invalid, "from: since when do today's prices apply?").Hint("such as 2026-11-03 or 2026-11")
+		return nil, workload.Errorf(workload.Invalid, "from: the first day to reprice is missing").Hint("for example, 2026-11-03 or 2026-11")
 	case n == 0:
-		return nil, workload.Errorf(workload.Invalid, "whose prices were wrong?").Hint("--site NAME for energy, --coin NAME for mining")
+		return nil, workload.Errorf(workload.Invalid, "name the sites or coins to reprice").Hint("--site NAME for energy, --coin NAME for mining")
 	case n > v.Policy.Len():
 		return nil, workload.Errorf(workload.Invalid, "%d sites and coins are more than the policy has", n)
 	case req.GetTariff() != "" && len(req.GetSites()) == 0:
-		return nil, workload.Errorf(workload.Invalid, "tariff: of which site?").Hint("--site NAME")
+		return nil, workload.Errorf(workload.Invalid, "tariff: needs the site that it applied to").Hint("--site NAME")
 	case len(req.GetBecause()) > maxNote:
 		return nil, workload.Errorf(workload.Invalid, "because: is longer than %d bytes", maxNote)
 	}

@@ -22,11 +22,11 @@ func secret(s state.Secret) *sluicev1.Secret {
 func (o *operator) SetSecret(ctx context.Context, req *sluicev1.SetSecretRequest) (*sluicev1.Secret, error) {
 	switch {
 	case !workload.ValidName(req.GetName()):
-		return nil, workload.Errorf(workload.Invalid, "name: must be 1 to 63 of a-z, 0-9 and -")
+		return nil, workload.Errorf(workload.Invalid, "name: must be 1 to 63 lower-case letters, digits or hyphens")
 	case len(req.GetValue()) == 0:
 		return nil, workload.Errorf(workload.Invalid, "value: is empty")
 	case len(req.GetValue()) > workload.MaxSecret:
-		return nil, workload.Errorf(workload.Invalid, "value: has %d bytes, and a secret at most %d", len(req.GetValue()), workload.MaxSecret).
+		return nil, workload.Errorf(workload.Invalid, "value: has %d bytes, but a secret may have at most %d", len(req.GetValue()), workload.MaxSecret).
 			Hint("keep large files on the nodes, and the key to them in a secret")
 	}
 	s, err := o.ownSecret(ctx, req.GetName(), req.GetTenant(), "", req.GetPolicy())
@@ -35,7 +35,7 @@ func (o *operator) SetSecret(ctx context.Context, req *sluicev1.SetSecretRequest
 	}
 	sealed, err := o.core.Seal().Seal(s.Key(), req.GetValue())
 	if err != nil {
-		return nil, workload.Errorf(workload.Internal, "the secret cannot be sealed")
+		return nil, workload.Errorf(workload.Internal, "the secret cannot be encrypted")
 	}
 	return o.changeSecret(ctx, s, sealed, req.GetRequestId(), "set-secret")
 }
@@ -46,9 +46,9 @@ func (o *operator) ownSecret(ctx context.Context, name, tenant, person string, p
 	r, s := rights(ctx, v), state.Secret{Name: name, Tenant: workload.TenantName(tenant), Person: person}
 	switch {
 	case tenant != "" && person != "":
-		return s, workload.Errorf(workload.Invalid, "person: a secret is one person's or one tenant's")
+		return s, workload.Errorf(workload.Invalid, "person: a secret belongs to a person or to a tenant, not both")
 	case policy && tenant+person != "":
-		return s, workload.Errorf(workload.Invalid, "policy: a secret of documents has no tenant and no person")
+		return s, workload.Errorf(workload.Invalid, "policy: a policy secret cannot belong to a tenant or a person")
 	case policy:
 		return s, identity.MayApply(r.Caller, []string{"secret of the policy"})
 	case tenant != "":
@@ -114,11 +114,11 @@ func (o *operator) RotateSecrets(ctx context.Context, _ *sluicev1.RotateSecretsR
 		s := v.Secrets[key]
 		value, err := o.core.Seal().Open(key, s.Sealed)
 		if err != nil {
-			return nil, workload.Errorf(workload.Conflict, "secret %s cannot be opened: %w", s.Name, err).Hint("set it again, or delete it")
+			return nil, workload.Errorf(workload.Conflict, "secret %s cannot be decrypted: %w", s.Name, err).Hint("set it again, or delete it")
 		}
 		sealed, err := o.core.Seal().Seal(key, value)
 		if err != nil {
-			return nil, workload.Errorf(workload.Internal, "secret %s cannot be sealed", s.Name)
+			return nil, workload.Errorf(workload.Internal, "secret %s cannot be encrypted", s.Name)
 		}
 		anew := s.Changed(sealed)
 		anew.Over = s.Version

@@ -17,21 +17,21 @@ func (o *operator) shadowReport(req *sluicev1.ComparePoliciesRequest) (*sluicev1
 		return nil, err
 	}
 	if len(req.GetVariants()) > 0 || req.GetFrom() != "" || req.GetCoinFactor() != 0 || req.GetDemand() != nil {
-		return nil, workload.Errorf(workload.Invalid, "shadow: goes with days alone").Hint("the Shadow document holds the second policy and its first day")
+		return nil, workload.Errorf(workload.Invalid, "shadow: can be combined only with days").Hint("the Shadow document holds the trial policy and its first day")
 	}
 	v := o.core.View()
 	d, is := v.Policy.Shadow()
 	if !is {
-		return nil, workload.Errorf(workload.NotFound, "the cluster has no second policy").Hint("apply a document of kind Shadow; sluice policy fields shadow shows one")
+		return nil, workload.Errorf(workload.NotFound, "the cluster has no trial policy (Shadow)").Hint("apply a document of kind Shadow; sluice policy fields shadow shows one")
 	}
 	record, zone := whatif.ShadowRecord(v, d), v.Policy.Zone()
 	when := func(at workload.Instant) string { return at.Time().In(zone).Format("2006-01-02 15:04") }
 	switch {
 	case len(record.Days) > 0:
 	case record.Problem != "":
-		return nil, workload.Errorf(workload.Conflict, "%s cannot be decided: %s", d.Key(), record.Problem).Hint("apply it again, mended")
+		return nil, workload.Errorf(workload.Conflict, "%s cannot be simulated: %s", d.Key(), record.Problem).Hint("fix the document, and apply it again")
 	default:
-		return nil, workload.Errorf(workload.Conflict, "%s has no whole hour yet", d.Key()).Hint("ask again after the next full hour, or give it an earlier first day with from")
+		return nil, workload.Errorf(workload.Conflict, "%s has not run for a full hour yet", d.Key()).Hint("ask again after the next full hour, or give it an earlier first day with from")
 	}
 	var inForce, second []state.PlayedDay
 	for _, day := range record.Days[max(len(record.Days)-int(most), 0):] {

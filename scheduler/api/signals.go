@@ -21,5 +21,5 @@ func parseSignal(text string) (syscall.Signal, error) {
 	if sig := unix.SignalNum("SIG" + strings.TrimPrefix(strings.ToUpper(text), "SIG")); sig != 0 {
 		return sig, nil
 	}
-	return 0, workload.Errorf(workload.Invalid, "signal: %q is none", text).Hint("such as TERM, USR1 or 10")
+	return 0, workload.Errorf(workload.Invalid, "signal: %q is not a known signal", text).Hint("for example, TERM, USR1 or 10")
 }

@@ -225,7 +225,7 @@ func (o *operator) explainTarget(ctx context.Context, name string) (*sluicev1.Ta
 	m.Stakes = stakesOf(slices.DeleteFunc(trial.Stakes(nil), func(s preview.Stake) bool { return s.Target != name }))
 	m.Dates = targetDates(o.core.WhatIf.TargetDates(v, name), v.Policy)
 	m.Ways = []string{
-		"see its days: sluice target history " + name,
+		"see its days: sluice report targets",
 		"price another share: sluice policy get Target/" + name + " > target.yaml, change it, sluice policy plan -f target.yaml",
 		"delete it: sluice policy delete Target/" + name,
 	}

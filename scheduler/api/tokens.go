@@ -85,7 +85,7 @@ func (o *operator) issueToken(ctx context.Context, req *sluicev1.IssueTokenReque
 	case req.GetUses() < 0 || req.GetUses() > maxTokenUses:
 		return "", workload.Errorf(workload.Invalid, "uses: must be between 1 and %d", maxTokenUses)
 	case req.GetUses() > 1 && req.GetName() != "":
-		return "", workload.Errorf(workload.Invalid, "uses: a token with a name has one holder").Hint("leave the name out of a token for several machines")
+		return "", workload.Errorf(workload.Invalid, "uses: a named token can be used by only one machine or person").Hint("leave the name out of a token for several machines")
 	case strings.ContainsFunc(req.GetSite()+req.GetHall()+req.GetRack(), unicode.IsControl):
 		return "", workload.Errorf(workload.Invalid, "site, hall, rack: contain a control character")
 	case life == 0 && !person:

@@ -13,6 +13,7 @@ import (
 // Service is a service that a play adds to its scene, with the demand that it meets.
 type Service struct {
 	Spec   workload.ServiceSpec
+	YAML   string   // The document of Spec is optional; a recorded log keeps it.
 	Demand []Demand // It ascends by time. There is no load before the first.
 	// Loading is the time from a replica's start until it serves. The first replicas have loaded before the play.
 	Loading time.Duration
@@ -112,7 +113,7 @@ func (p *play) startService() {
 	}
 	p.serving = &serving{Service: *p.service, at: p.now, readyAt: map[workload.JobID]workload.Instant{}}
 	p.serving.Spec = p.service.Spec.Default()
-	p.do(state.Command{Service: &state.ServiceApplied{Spec: p.serving.Spec}})
+	p.do(state.Command{Service: &state.ServiceApplied{Spec: p.serving.Spec, YAML: p.serving.YAML}})
 }
 
 // nextLook returns the next instant at which the rule may decide otherwise.

@@ -254,7 +254,7 @@ func (u *Unpacker) merge(from, to string, move func(from, to string) error) erro
 	case err != nil:
 		return err
 	case source.IsDir() && !existing.IsDir():
-		return fmt.Errorf("%s is no folder, and a folder would replace it", to)
+		return fmt.Errorf("%s is not a folder, and a folder would replace it", to)
 	case existing.IsDir() && !source.IsDir():
 		return fmt.Errorf("%s is a folder, and a file would replace it", to)
 	case !source.IsDir():

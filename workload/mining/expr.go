@@ -133,7 +133,7 @@ func split(text string) ([]string, error) {
 		words = append(words, b.String())
 	}
 	if quoted || len(words) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "%q is no expression", text).Hint("such as gpus[*].hashrate H/s")
+		return nil, workload.Errorf(workload.Invalid, "%q is no expression", text).Hint("for example, gpus[*].hashrate H/s")
 	}
 	return words, nil
 }
@@ -162,7 +162,7 @@ func parseTerm(w string) (term, error) {
 		}
 	}
 	if len(t.steps) == 0 {
-		return term{}, workload.Errorf(workload.Invalid, "%q is no path", w)
+		return term{}, workload.Errorf(workload.Invalid, "%q is not a path", w)
 	}
 	return t, nil
 }

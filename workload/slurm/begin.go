@@ -21,7 +21,7 @@ func parseBegin(text string, now time.Time) (time.Time, error) {
 	if t, ok := parseMoment(text, now, false); ok {
 		return t, nil
 	}
-	return time.Time{}, fmt.Errorf("%q is no time to begin: write now+2hours, 16:00, tomorrow or 2026-11-20T08:00", text)
+	return time.Time{}, fmt.Errorf("%q is not a time to begin: write now+2hours, 16:00, tomorrow or 2026-11-20T08:00", text)
 }
 
 // parseMoment reads a time in all forms that Slurm's tools take. Where text leaves the day

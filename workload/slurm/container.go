@@ -67,19 +67,19 @@ func (c *Container) setOption(option, v, dir string) (note string, err *workload
 	case "container-name":
 		name, _, _ := strings.Cut(v, ":")
 		if name == "" || strings.ContainsAny(name, "/\x00") || name[0] == '.' {
-			return "", workload.Errorf(workload.Invalid, "%q is no name", v)
+			return "", workload.Errorf(workload.Invalid, "%q is not a name", v)
 		}
 		c.Name = name
 	case "container-writable":
 		note = "lets programs write to /tmp, HOME and what is mounted, as always; the rest of an image belongs to root"
 	case "container-remap-root":
-		note = "is not looked at: programs run under the job's account"
+		note = "is ignored: programs run under the job's account"
 	case "container-entrypoint", "container-entrypoint-log":
-		note = "is not looked at: the image's entrypoint is not run; name it in front of the command"
+		note = "is ignored: the image's entrypoint is not run; name it in front of the command"
 	case "container-save":
 		note = "writes no file: an image is built where docker or podman is"
 	case "container-unshare":
-		note = "is not looked at: a job's containers share its network and shared memory"
+		note = "is ignored: a job's containers share its network and shared memory"
 	}
 	return note, err
 }
@@ -93,18 +93,18 @@ func parseImage(text string) (image, note string, err *workload.Error) {
 		return "", "", workload.Errorf(workload.Invalid, "names no image")
 	case image[0] == '/' || image[0] == '.' || strings.HasSuffix(image, ".sqsh") || strings.HasSuffix(image, ".squashfs"):
 		return "", "", workload.Errorf(workload.Invalid, "%q is a file of enroot's, which no node unpacks here", text).
-			Hint("name the image that it was made from; one that was changed: push it to a registry")
+			Hint("name the image that the file was made from; if you changed it, push it to a registry first")
 	case strings.Contains(image, "://"):
 		return "", "", workload.Errorf(workload.Invalid, "%q is not in a registry", text).Hint("push it to one, and write REGISTRY#NAME:TAG")
 	case strings.ContainsAny(image, " \t\n\x00"):
-		return "", "", workload.Errorf(workload.Invalid, "%q is no image: write [REGISTRY#]NAME[:TAG]", text)
+		return "", "", workload.Errorf(workload.Invalid, "%q is not an image: write [REGISTRY#]NAME[:TAG]", text)
 	}
 	if user, rest, ok := strings.Cut(image, "@"); ok && !strings.HasPrefix(rest, "sha256:") {
 		image, note = rest, "takes the registry's account from docker login, not "+user
 	}
 	if registry, name, ok := strings.Cut(image, "#"); ok {
 		if registry == "" || name == "" || strings.Contains(name, "#") {
-			return "", "", workload.Errorf(workload.Invalid, "%q is no image: write [REGISTRY#]NAME[:TAG]", text)
+			return "", "", workload.Errorf(workload.Invalid, "%q is not an image: write [REGISTRY#]NAME[:TAG]", text)
 		}
 		image = registry + "/" + name
 	}
@@ -137,7 +137,7 @@ func parseMounts(text, dir string) (mounts []string, note string, err *workload.
 			notes = append(notes, fmt.Sprintf("%q has no effect: /tmp is there to be written, and only what is named is mounted", item))
 			continue
 		case from == "" || to == "":
-			return nil, "", workload.Errorf(workload.Invalid, "%q is no mount: write SRC:DST, and :ro behind it", item)
+			return nil, "", workload.Errorf(workload.Invalid, "%q is not a mount: write SRC:DST, and :ro after it", item)
 		}
 		if !path.IsAbs(from) {
 			if to == from {
@@ -155,7 +155,7 @@ func parseMounts(text, dir string) (mounts []string, note string, err *workload.
 			}
 		}
 		if _, bad := workload.ParseMount(mount); bad != nil {
-			return nil, "", workload.Errorf(workload.Invalid, "%q is no mount: write SRC:DST, and :ro behind it", item)
+			return nil, "", workload.Errorf(workload.Invalid, "%q is not a mount: write SRC:DST, and :ro after it", item)
 		}
 		if !slices.Contains(mounts, mount) {
 			mounts = append(mounts, mount)

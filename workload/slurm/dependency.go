@@ -49,7 +49,7 @@ func parseDependency(s string) (dependency, error) {
 			on, known := conditions[kind]
 			switch {
 			case !known:
-				return d, fmt.Errorf("%q is not built: after, afterany, afternotok, afterok and aftercorr with :JOB, and singleton are", kind)
+				return d, fmt.Errorf("%q is not supported: use after, afterany, afternotok, afterok or aftercorr with :JOB, or singleton", kind)
 			case !named || list == "":
 				return d, fmt.Errorf("%q names no job", part)
 			}
@@ -105,12 +105,12 @@ func parseCondition(part, text, on string) (workload.After, error) {
 		case on != workload.OnStart:
 			return a, fmt.Errorf("%q: minutes count from a start: after:JOB+MINUTES", part)
 		case err != nil || n == 0 || time.Duration(n)*time.Minute > workload.MaxDelay:
-			return a, fmt.Errorf("%q: +%s is no number of minutes within a year", part, delay)
+			return a, fmt.Errorf("%q: +%s is not a number of minutes within a year", part, delay)
 		}
 		a.Delay = time.Duration(n) * time.Minute
 	}
 	if r := parseRef(id); r.job == "" || strings.Trim(r.job, "0") == "" || strings.Contains(id, ".") {
-		return a, fmt.Errorf("%q is no job id", id)
+		return a, fmt.Errorf("%q is not a job id", id)
 	}
 	return a, nil
 }

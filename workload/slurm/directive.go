@@ -31,7 +31,7 @@ func directives(file string, script []byte) ([][]word, []Warning, error) {
 		if indented := strings.TrimLeft(line, " \t"); strings.HasPrefix(indented, "#SBATCH") && (over || indented != line) {
 			why := "is a comment: a directive begins in the first column"
 			if over {
-				why = "is not looked at: it stands behind the first command"
+				why = "is ignored: it stands behind the first command"
 			}
 			lost = append(lost, Warning{At: at, Option: indented, Text: why})
 			continue

@@ -20,7 +20,7 @@ type Distribution struct {
 // parseDistribution parses the value of --distribution. within is true if the value also says how
 // tasks are placed within a node.
 func parseDistribution(v string) (d Distribution, within bool, err error) {
-	bad := fmt.Errorf("%q is no distribution: write block, cyclic, plane=N or arbitrary, and :block, :cyclic or :fcyclic behind it", v)
+	bad := fmt.Errorf("%q is not a distribution: write block, cyclic, plane=N or arbitrary, and :block, :cyclic or :fcyclic after it", v)
 	nodes, pack, packed := strings.Cut(strings.ToLower(v), ",")
 	if nodes == "pack" || nodes == "nopack" {
 		nodes, pack, packed = "*", nodes, true

@@ -161,7 +161,7 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 	bare := !slices.ContainsFunc(parts, func(p Job) bool { return !p.bare })
 	for _, p := range parts {
 		if p.Array != nil {
-			return Job{}, workload.Errorf(workload.Invalid, "%s: --array: a job of unlike parts cannot be an array, under Slurm neither", file).Hint("submit it once for each index")
+			return Job{}, workload.Errorf(workload.Invalid, "%s: --array: a heterogeneous job cannot be a job array, as in Slurm", file).Hint("submit it once for each index")
 		}
 		g := p.Spec.Gang
 		if g.Part != (workload.PartWish{}) {
@@ -177,7 +177,7 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 			continue // Its node constraints do not request a GPU model.
 		}
 		if !fits {
-			return Job{}, workload.Errorf(workload.Invalid, "%s: the parts ask for unlike GPUs, %s and %s: all that a job gets are of one kind", file, modelList(j.Spec.Gang.Models), modelList(g.Models)).
+			return Job{}, workload.Errorf(workload.Invalid, "%s: the parts ask for different GPUs, %s and %s: a job's GPUs must all be of one model", file, modelList(j.Spec.Gang.Models), modelList(g.Models)).
 				Hint("submit one job for each kind, and let them find each other by a file or --dependency=after:JOB")
 		}
 		j.Spec.Gang.Models, j.GPUType = models, cmp.Or(j.GPUType, p.GPUType)

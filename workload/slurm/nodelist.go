@@ -155,7 +155,7 @@ func expandPart(part string) ([]string, error) {
 		a, err1 := strconv.ParseUint(first, 10, 62)
 		b, err2 := strconv.ParseUint(last, 10, 62)
 		if err1 != nil || err2 != nil || b < a || b-a >= maxHosts || len(tails) > maxHosts {
-			return nil, workload.Errorf(workload.Invalid, "nodelist %.80q: %q is no range", part, r)
+			return nil, workload.Errorf(workload.Invalid, "nodelist %.80q: %q is not a range", part, r)
 		}
 		for n := a; n <= b; n++ {
 			tails = append(tails, fmt.Sprintf("%0*d", len(first), n))

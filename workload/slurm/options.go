@@ -36,30 +36,30 @@ var kinds = []kind{
 	{name: "chdir", short: 'D', takes: value},
 	{name: "comment", takes: value},
 	{name: "constraint", short: 'C', takes: value, env: "SBATCH_CONSTRAINT", hint: "counts only where it names a model of GPU that the fleet has"},
-	{name: "cpus-per-gpu", takes: value, env: "SBATCH_CPUS_PER_GPU", hint: "bounds the processors that the job uses of a node; it reserves none"},
+	{name: "cpus-per-gpu", takes: value, env: "SBATCH_CPUS_PER_GPU", hint: "limits the processors that the job uses on a node; it reserves none"},
 	{name: "checkpoint-dir", takes: value},
-	{name: "cpus-per-task", short: 'c', takes: value, hint: "bounds the processors that the job uses of a node; it reserves none"},
+	{name: "cpus-per-task", short: 'c', takes: value, hint: "limits the processors that the job uses on a node; it reserves none"},
 	{name: "dependency", short: 'd', takes: value},
 	{name: "error", short: 'e', takes: value, env: "SBATCH_ERROR"},
-	{name: "exclude", short: 'x', takes: value, hint: "is not looked at: Sluice takes faulty devices out of use by itself"},
-	{name: "exclusive", takes: maybe, env: "SBATCH_EXCLUSIVE", hint: "is not looked at beside a number of GPUs; without one it takes all GPUs of a node"},
+	{name: "exclude", short: 'x', takes: value, hint: "is ignored: Sluice takes faulty devices out of use by itself"},
+	{name: "exclusive", takes: maybe, env: "SBATCH_EXCLUSIVE", hint: "is ignored beside a number of GPUs; without one it takes all GPUs of a node"},
 	{name: "export", takes: value, env: "SBATCH_EXPORT"},
 	{name: "gpus", short: 'G', takes: value, env: "SBATCH_GPUS"},
 	{name: "gpus-per-node", takes: value, env: "SBATCH_GPUS_PER_NODE"},
 	{name: "gpus-per-socket", takes: value, env: "SBATCH_GPUS_PER_SOCKET"},
 	{name: "gpus-per-task", takes: value, env: "SBATCH_GPUS_PER_TASK"},
 	{name: "gres", takes: value, env: "SBATCH_GRES"},
-	{name: "hint", takes: value, env: "SBATCH_HINT", hint: "is not looked at: processors are not bound"},
+	{name: "hint", takes: value, env: "SBATCH_HINT", hint: "is ignored: processors are not bound"},
 	{name: "idle", takes: value},
 	{name: "job-name", short: 'J', takes: value, env: "SBATCH_JOB_NAME"},
 	{name: "licenses", short: 'L', takes: value, hint: "is not counted: Sluice knows no licences"},
 	{name: "mail-type", takes: value, hint: "sends no mail; sluice job wait tells when a job ends"},
 	{name: "mail-user", takes: value, hint: "sends no mail; sluice job wait tells when a job ends"},
-	{name: "mem", takes: value, env: "SBATCH_MEM_PER_NODE", hint: "bounds the host memory that the job uses of a node; it reserves none"},
-	{name: "mem-per-cpu", takes: value, env: "SBATCH_MEM_PER_CPU", hint: "bounds the host memory that the job uses of a node; it reserves none"},
-	{name: "mem-per-gpu", takes: value, env: "SBATCH_MEM_PER_GPU", hint: "bounds the host memory that the job uses of a node; it reserves none"},
+	{name: "mem", takes: value, env: "SBATCH_MEM_PER_NODE", hint: "limits the host memory that the job uses on a node; it reserves none"},
+	{name: "mem-per-cpu", takes: value, env: "SBATCH_MEM_PER_CPU", hint: "limits the host memory that the job uses on a node; it reserves none"},
+	{name: "mem-per-gpu", takes: value, env: "SBATCH_MEM_PER_GPU", hint: "limits the host memory that the job uses on a node; it reserves none"},
 	{name: "no-requeue", takes: nothing, env: "SBATCH_NO_REQUEUE"},
-	{name: "nodelist", short: 'w', takes: value, hint: "is not looked at: the scheduler chooses the nodes"},
+	{name: "nodelist", short: 'w', takes: value, hint: "is ignored: the scheduler chooses the nodes"},
 	{name: "nodes", short: 'N', takes: value},
 	{name: "ntasks", short: 'n', takes: value},
 	{name: "ntasks-per-gpu", takes: value},
@@ -67,11 +67,11 @@ var kinds = []kind{
 	{name: "on-idle", takes: value},
 	{name: "open-mode", takes: value, env: "SBATCH_OPEN_MODE"},
 	{name: "output", short: 'o', takes: value, env: "SBATCH_OUTPUT"},
-	{name: "oversubscribe", short: 's', takes: nothing, hint: "is not looked at: a GPU runs one job at a time"},
-	{name: "partition", short: 'p', takes: value, env: "SBATCH_PARTITION", hint: "is not looked at: Sluice has one queue, ordered by what jobs are worth"},
+	{name: "oversubscribe", short: 's', takes: nothing, hint: "is ignored: a GPU runs one job at a time"},
+	{name: "partition", short: 'p', takes: value, env: "SBATCH_PARTITION", hint: "is ignored: Sluice has one queue, ordered by what jobs are worth"},
 	{name: "qos", short: 'q', takes: value, env: "SBATCH_QOS"},
 	{name: "requeue", takes: maybe, env: "SBATCH_REQUEUE"},
-	{name: "reservation", takes: value, env: "SBATCH_RESERVATION", hint: "is not looked at: a job document reserves GPUs with reserve and notBefore"},
+	{name: "reservation", takes: value, env: "SBATCH_RESERVATION", hint: "is ignored: a job document reserves GPUs with reserve and notBefore"},
 	{name: "secret", takes: value},
 	{name: "secret-file", takes: value},
 	{name: "signal", takes: value, env: "SBATCH_SIGNAL"},
@@ -107,46 +107,46 @@ var kinds = []kind{
 	{name: "tres-bind", takes: value, env: "SBATCH_TRES_BIND", hint: inside},
 	{name: "use-min-nodes", takes: nothing, env: "SBATCH_USE_MIN_NODES", hint: inside},
 
-	{name: "acctg-freq", takes: value, env: "SBATCH_ACCTG_FREQ", hint: "is not looked at: what a job uses is always measured"},
-	{name: "batch", takes: value, env: "SBATCH_BATCH", hint: "is not looked at: the script runs on the first node"},
+	{name: "acctg-freq", takes: value, env: "SBATCH_ACCTG_FREQ", hint: "is ignored: what a job uses is always measured"},
+	{name: "batch", takes: value, env: "SBATCH_BATCH", hint: "is ignored: the script runs on the first node"},
 	{name: "bb", takes: value, env: "SBATCH_BURST_BUFFER", hint: noBuffer},
 	{name: "bbf", takes: value, hint: noBuffer},
-	{name: "cluster-constraint", takes: value, env: "SBATCH_CLUSTER_CONSTRAINT", hint: "is not looked at: the job goes to the servers that are asked"},
-	{name: "clusters", short: 'M', takes: value, env: "SBATCH_CLUSTERS", hint: "is not looked at: the job goes to the servers that are asked"},
-	{name: "cluster", takes: value, hint: "is not looked at: the job goes to the servers that are asked"},
+	{name: "cluster-constraint", takes: value, env: "SBATCH_CLUSTER_CONSTRAINT", hint: "is ignored: the job goes to the servers that are asked"},
+	{name: "clusters", short: 'M', takes: value, env: "SBATCH_CLUSTERS", hint: "is ignored: the job goes to the servers that are asked"},
+	{name: "cluster", takes: value, hint: "is ignored: the job goes to the servers that are asked"},
 	{name: "context", takes: value, hint: noAccount},
 	{name: "deadline", takes: value},
 	{name: "delay-boot", takes: value, env: "SBATCH_DELAY_BOOT", hint: noPower},
 	{name: "export-file", takes: value, refuse: "is not built: name the variables by --export=NAME,NAME=VALUE"},
 	{name: "external", takes: nothing, refuse: "is not built: a job has a script, which sluice starts"},
-	{name: "extra", takes: value, hint: "is not looked at: --comment is kept"},
-	{name: "get-user-env", takes: maybe, env: "SBATCH_GET_USER_ENV", hint: "is not looked at: #!/bin/bash -l reads the profile of the account"},
+	{name: "extra", takes: value, hint: "is ignored: --comment is kept"},
+	{name: "get-user-env", takes: maybe, env: "SBATCH_GET_USER_ENV", hint: "is ignored: #!/bin/bash -l reads the profile of the account"},
 	{name: "gid", takes: value, hint: noAccount},
-	{name: "ignore-pbs", takes: nothing, env: "SBATCH_IGNORE_PBS", hint: "is not looked at: lines with #PBS are comments"},
+	{name: "ignore-pbs", takes: nothing, env: "SBATCH_IGNORE_PBS", hint: "is ignored: lines with #PBS are comments"},
 	{name: "input", short: 'i', takes: value, env: "SBATCH_INPUT"},
 	{name: "kill-on-invalid-dep", takes: value},
-	{name: "mcs-label", takes: value, hint: "is not looked at: the tenant's policy says who sees a job"},
-	{name: "network", takes: value, env: "SBATCH_NETWORK", hint: "is not looked at: networks are not handed out"},
-	{name: "nice", takes: maybe, hint: "is not looked at: --qos=low, normal or high sets a priority"},
-	{name: "no-kill", short: 'k', takes: maybe, env: "SBATCH_NO_KILL", hint: "is not looked at: a job that loses a node starts again"},
-	{name: "nodefile", short: 'F', takes: value, hint: "is not looked at: the scheduler chooses the nodes"},
-	{name: "mem-update", takes: value, hint: "is not looked at: --mem counts until the job ends"},
+	{name: "mcs-label", takes: value, hint: "is ignored: the tenant's policy says who sees a job"},
+	{name: "network", takes: value, env: "SBATCH_NETWORK", hint: "is ignored: networks are not handed out"},
+	{name: "nice", takes: maybe, hint: "is ignored: --qos=low, normal or high sets a priority"},
+	{name: "no-kill", short: 'k', takes: maybe, env: "SBATCH_NO_KILL", hint: "is ignored: a job that loses a node starts again"},
+	{name: "nodefile", short: 'F', takes: value, hint: "is ignored: the scheduler chooses the nodes"},
+	{name: "mem-update", takes: value, hint: "is ignored: --mem counts until the job ends"},
 	{name: "ntasks-per-tres", takes: value, refuse: "is not built: --ntasks-per-gpu is"},
-	{name: "oom-kill-step", takes: maybe, hint: "is not looked at: a job that runs out of memory ends with OUT_OF_MEMORY"},
+	{name: "oom-kill-step", takes: maybe, hint: "is ignored: a job that runs out of memory ends with OUT_OF_MEMORY"},
 	{name: "power", takes: value, env: "SBATCH_POWER", hint: noPower},
-	{name: "prefer", takes: value, hint: "is not looked at: the kind of GPU is chosen by --gres=gpu:TYPE:N"},
-	{name: "priority", takes: value, hint: "is not looked at: --qos=low, normal or high sets a priority"},
-	{name: "profile", takes: value, env: "SBATCH_PROFILE", hint: "is not looked at: what a job uses is always measured"},
-	{name: "propagate", takes: maybe, hint: "is not looked at: limits of the submitting shell stay there"},
+	{name: "prefer", takes: value, hint: "is ignored: the kind of GPU is chosen by --gres=gpu:TYPE:N"},
+	{name: "priority", takes: value, hint: "is ignored: --qos=low, normal or high sets a priority"},
+	{name: "profile", takes: value, env: "SBATCH_PROFILE", hint: "is ignored: what a job uses is always measured"},
+	{name: "propagate", takes: maybe, hint: "is ignored: limits of the submitting shell stay there"},
 	{name: "reboot", takes: nothing, hint: noPower},
 	{name: "resources", takes: value, hint: "is not counted: Sluice knows no other resource than GPUs"},
-	{name: "stepmgr", takes: nothing, hint: "is not looked at: steps are always started from the job's own nodes"},
-	{name: "time-min", takes: value, hint: "is not looked at: --time counts"},
-	{name: "tmp", takes: value, hint: "is not looked at: room on disks is not counted"},
+	{name: "stepmgr", takes: nothing, hint: "is ignored: steps are always started from the job's own nodes"},
+	{name: "time-min", takes: value, hint: "is ignored: --time counts"},
+	{name: "tmp", takes: value, hint: "is ignored: room on disks is not counted"},
 	{name: "uid", takes: value, hint: noAccount},
-	{name: "wait-all-nodes", takes: value, env: "SBATCH_WAIT_ALL_NODES", hint: "is not looked at: a job always starts when all its nodes are there"},
+	{name: "wait-all-nodes", takes: value, env: "SBATCH_WAIT_ALL_NODES", hint: "is ignored: a job always starts when all its nodes are there"},
 
-	{name: "wckey", takes: value, env: "SBATCH_WCKEY", hint: "is not looked at: --account says who pays"},
+	{name: "wckey", takes: value, env: "SBATCH_WCKEY", hint: "is ignored: --account says who pays"},
 
 	{name: "parsable", takes: nothing},
 	{name: "test-only", takes: nothing, line: true},
@@ -184,14 +184,14 @@ var kinds = []kind{
 const (
 	// noImage is said of the options by which other plugins start containers.
 	noImage   = "starts no container: the programs run on the node itself, or in the image of --container-image"
-	noBuffer  = "is not looked at: Sluice knows no burst buffers; data must lie where the nodes can read it"
-	noPower   = "is not looked at: nodes stay on"
-	noAccount = "is not looked at: the tenant's policy says under which account a job runs"
+	noBuffer  = "is ignored: Sluice knows no burst buffers; data must lie where the nodes can read it"
+	noPower   = "is ignored: nodes stay on"
+	noAccount = "is ignored: the tenant's policy says under which account a job runs"
 )
 
 // inside is said of options that place tasks within nodes or nodes among each
 // other.
-const inside = "is not looked at: where tasks and processors lie is not steered"
+const inside = "is ignored: where tasks and processors lie is not steered"
 
 // Options lists the names of the options that a script may have.
 func Options() []string {
@@ -218,7 +218,7 @@ func (o option) bad(format string, args ...any) *workload.Error {
 	e := workload.Errorf(workload.Invalid, format, args...)
 	e.Text = o.at + ": --" + o.kind.name + ": " + e.Text
 	if strings.Contains(o.value, "$") && o.at != commandLine {
-		e.Next = "a directive knows no variables; give the value on the command line of sbatch"
+		e.Next = "#SBATCH lines do not expand variables; give the value on the command line of sbatch"
 	}
 	return e
 }
@@ -273,7 +273,7 @@ func (c *compiler) parse(words []word, script bool) error {
 		case script:
 			err = workload.Errorf(workload.Invalid, "%s: invalid directive found in batch script: %s", w.at, w.text).Hint("%s", misprint(words[max(i-1, 0)].text, w.text))
 		default:
-			err = workload.Errorf(workload.Invalid, "%s: %q is no option", w.at, w.text)
+			err = workload.Errorf(workload.Invalid, "%s: %q is not an option", w.at, w.text)
 		}
 		if err != nil {
 			return err

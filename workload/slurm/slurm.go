@@ -118,7 +118,7 @@ const mark = "\ufeff"
 func Compile(in Input) (Job, error) {
 	switch {
 	case bytes.HasPrefix(in.Script, []byte(mark)):
-		return Job{}, workload.Errorf(workload.Invalid, "%s:1: begins with a byte order mark, which no system starts", in.File).Hint("sed -i '1s/^\\xEF\\xBB\\xBF//' %s", in.File)
+		return Job{}, workload.Errorf(workload.Invalid, "%s:1: begins with a byte order mark, which keeps a script from starting", in.File).Hint("sed -i '1s/^\\xEF\\xBB\\xBF//' %s", in.File)
 	case !bytes.HasPrefix(in.Script, []byte("#!")):
 		return Job{}, workload.Errorf(workload.Invalid, "%s:1: this does not look like a batch script: the first line must start with #! followed by the path to an interpreter", in.File).
 			Hint("begin it with #!/bin/bash")
@@ -126,7 +126,7 @@ func Compile(in Input) (Job, error) {
 		return Job{}, workload.Errorf(workload.Invalid, "%s: has %d bytes; a batch script may have %d", in.File, len(in.Script), workload.MaxScript).
 			Hint("keep the bulk in a file that the nodes can read and call it from the script")
 	case bytes.IndexByte(in.Script, 0) >= 0:
-		return Job{}, workload.Errorf(workload.Invalid, "%s: contains a NUL byte", in.File).Hint("a program is no script: sbatch --wrap 'PROGRAM' runs one")
+		return Job{}, workload.Errorf(workload.Invalid, "%s: contains a NUL byte", in.File).Hint("a program is not a script: sbatch --wrap 'PROGRAM' runs one")
 	case bytes.IndexByte(in.Script, '\n') < 0 && bytes.IndexByte(in.Script, '\r') >= 0:
 		return Job{}, workload.Errorf(workload.Invalid, "%s:1: has carriage returns for line ends, which no shell takes", in.File).Hint("tr '\\r' '\\n' < %s > new.sh", in.File)
 	case bytes.Contains(in.Script, []byte("\r\n")):

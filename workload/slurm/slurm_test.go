@@ -311,13 +311,13 @@ func TestDirectives(t *testing.T) {
 // What looks like a directive and is none is said, and what a slip may come from.
 func TestSlips(t *testing.T) {
 	j, err := compile(t, gpu+" #SBATCH -t 1\n##SBATCH -t 2\n  # x #SBATCH\necho\n#SBATCH -t 3\n\t#SBATCH -t 4\ncat > next.sh <<E\n#!/bin/sh\n#SBATCH -t 5\nE\n")
-	want := []Warning{{"job.sh:3", "#SBATCH -t 1", "is a comment: a directive begins in the first column"}, {"job.sh:7", "#SBATCH -t 3", "is not looked at: it stands behind the first command"},
-		{"job.sh:8", "#SBATCH -t 4", "is not looked at: it stands behind the first command"}}
+	want := []Warning{{"job.sh:3", "#SBATCH -t 1", "is a comment: a directive begins in the first column"}, {"job.sh:7", "#SBATCH -t 3", "is ignored: it stands behind the first command"},
+		{"job.sh:8", "#SBATCH -t 4", "is ignored: it stands behind the first command"}}
 	if err != nil || !slices.Equal(j.Warnings, want) || j.Spec.Limits.Time != 0 {
 		t.Errorf("%+v, %v", j.Warnings, err)
 	}
 	for line, next := range map[string]string{
-		"\u2013time=5": "long dash", "\u00a0--time=5": "hard space", "--time = 5": "no blank may stand", "--output = a": "no blank may stand", "--nodes=$N": "knows no variables", "--job-name my job": "needs quotes",
+		"\u2013time=5": "long dash", "\u00a0--time=5": "hard space", "--time = 5": "no blank may stand", "--output = a": "no blank may stand", "--nodes=$N": "do not expand variables", "--job-name my job": "needs quotes",
 	} {
 		_, err := compile(t, gpu+"#SBATCH "+line+"\n")
 		if err == nil || !strings.Contains(workload.NextOf(err)+err.Error(), next) {
@@ -365,7 +365,7 @@ func TestGang(t *testing.T) {
 		{"-n 4 --ntasks-per-gpu=2", 2, 2, "4", "4", ""},
 		{"-n 4 -N 2 --ntasks-per-gpu=1", 4, 2, "4", "2(x2)", ""},
 		{"--ntasks-per-gpu=2 --gpus-per-task=2", 0, 0, "", "", "--gpus-per-task: excludes --ntasks-per-gpu"},
-		{"--gres=gpu:", 0, 0, "", "", "no list of gpu:N"},
+		{"--gres=gpu:", 0, 0, "", "", "not a list of gpu:N"},
 		{"--gpus=4 --gpus-per-task=2", 4, 4, "2", "2", ""},
 		{"--gpus-per-socket=2 --sockets-per-node=2", 4, 4, "", "1", ""},
 		{"-N 2 --exclusive", 2, 1, "", "1(x2)", ""},

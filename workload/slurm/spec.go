@@ -121,7 +121,7 @@ func (c *compiler) identity(j *Job) error {
 		case workload.Low, workload.Normal, workload.High:
 			j.Spec.Value.Priority = p
 		default:
-			c.warn(o.at, "--qos", "is not looked at: only low, normal and high have a meaning, as the job's priority")
+			c.warn(o.at, "--qos", "is ignored: only low, normal and high have a meaning, as the job's priority")
 		}
 	}
 	c.env(j, "SLURM_SUBMIT_DIR", c.in.Dir)

@@ -303,7 +303,7 @@ func (s *Step) take(k kind, v string) error {
 		s.TestOnly = true
 	case "relative":
 		if s.From, err = strconv.Atoi(v); err != nil || s.From < 0 {
-			err = fmt.Errorf("%q is no place of a node, from 0", v)
+			err = fmt.Errorf("%q is not a place of a node, from 0", v)
 		}
 	case "gpu-bind", "tres-bind":
 		gpus, named := strings.CutPrefix(v, "gres/gpu:")
@@ -320,7 +320,7 @@ func (s *Step) take(k kind, v string) error {
 	case "wait":
 		var seconds int
 		if seconds, err = strconv.Atoi(v); err != nil || seconds < 0 || seconds > maxCount {
-			err = fmt.Errorf("%q is no number of seconds", v)
+			err = fmt.Errorf("%q is not a number of seconds", v)
 		}
 		s.Wait = time.Duration(seconds) * time.Second
 	case "mpi":

@@ -64,7 +64,7 @@ var updates = map[string]func(u *Update, value string, now time.Time) error{
 	"nice": func(u *Update, v string, _ time.Time) error {
 		n, err := strconv.Atoi(cmp.Or(v, "100"))
 		if err != nil {
-			return fmt.Errorf("%q is no number", v)
+			return fmt.Errorf("%q is not a number", v)
 		}
 		p := workload.Normal
 		if n > 0 {
@@ -171,7 +171,7 @@ func ParseUpdate(words []string, now time.Time) (Update, error) {
 			}
 		}
 		if !known {
-			return u, workload.Errorf(workload.Invalid, "scontrol update: %s cannot be changed here; nothing was", key).Hint("%s", "what can be: "+strings.Join(Updatable, ", "))
+			return u, workload.Errorf(workload.Invalid, "scontrol update: %s cannot be changed here; nothing was changed", key).Hint("%s", "these fields can be changed: "+strings.Join(Updatable, ", "))
 		}
 		if err := set(&u, value, now); err != nil {
 			return u, workload.Errorf(workload.Invalid, "scontrol update: %s: %v; nothing was changed", key, err)
@@ -184,7 +184,7 @@ func ParseUpdate(words []string, now time.Time) (Update, error) {
 	case u.Jobs == "" && u.Named == "":
 		return u, workload.Errorf(workload.Invalid, "scontrol update: names no job").Hint("scontrol update JobId=JOB TimeLimit=2:00:00")
 	case fields == 0:
-		return u, workload.Errorf(workload.Invalid, "scontrol update: names nothing to change").Hint("%s", "what can be: "+strings.Join(Updatable, ", "))
+		return u, workload.Errorf(workload.Invalid, "scontrol update: names nothing to change").Hint("%s", "these fields can be changed: "+strings.Join(Updatable, ", "))
 	}
 	return u, nil
 }
@@ -209,7 +209,7 @@ func (u *Update) setTimeLimit(v string, _ time.Time) error {
 func number(to **int, v string, least int) error {
 	n, err := strconv.ParseInt(v, 10, 31)
 	if err != nil || int(n) < least {
-		return fmt.Errorf("%q is no number of at least %d", v, least)
+		return fmt.Errorf("%q is not a number of at least %d", v, least)
 	}
 	i := int(n)
 	*to = &i

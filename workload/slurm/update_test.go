@@ -65,14 +65,14 @@ func TestParseUpdate(t *testing.T) {
 	for typed, want := range map[string]string{
 		"TimeLimit=5":                      "names no job",
 		"JobId=12":                         "names nothing to change",
-		"JobId=12 TimeLimit=soon":          "TimeLimit: \"soon\" is no time",
+		"JobId=12 TimeLimit=soon":          "TimeLimit: \"soon\" is not a time",
 		"JobId=12 Priority=4000":           "is not 0 (hold), low, normal or high",
 		"JobId=12 ReqNodeList=n1":          "ReqNodeList cannot be changed here; nothing was",
 		"JobId=12 TimeLimit=5 Features=a":  "Features cannot be changed here",
 		"JobId=12 TimeLimit":               "is not FIELD=VALUE",
 		"JobId=12 Comment+=x":              "Comment+ cannot be changed",
 		"JobId=12 Dependency=afterok:7+5":  "minutes count from a start",
-		"JobId=12 ArrayTaskThrottle=-1":    "is no number of at least 0",
+		"JobId=12 ArrayTaskThrottle=-1":    "is not a number of at least 0",
 		"JobId=12 Account=Not_A_Tenant":    "cannot name a tenant",
 		"JobId=12 TresPerNode=gpu:a100:12": "is not gpu:N",
 	} {

@@ -26,13 +26,13 @@ func parseTime(s string) (time.Duration, error) {
 	}
 	fields := strings.Split(rest, ":")
 	if len(fields) > 3 {
-		return 0, fmt.Errorf("%q is no time: write minutes, min:sec, h:m:s, d-h, d-h:m or d-h:m:s", s)
+		return 0, fmt.Errorf("%q is not a time: write minutes, min:sec, h:m:s, d-h, d-h:m or d-h:m:s", s)
 	}
 	var n []int64
 	for _, f := range append([]string{days}, fields...) {
 		v, err := strconv.ParseUint(f, 10, 31)
 		if err != nil {
-			return 0, fmt.Errorf("%q is no time: write minutes, min:sec, h:m:s, d-h, d-h:m or d-h:m:s", s)
+			return 0, fmt.Errorf("%q is not a time: write minutes, min:sec, h:m:s, d-h, d-h:m or d-h:m:s", s)
 		}
 		n = append(n, int64(v))
 	}
@@ -58,7 +58,7 @@ func parseTime(s string) (time.Duration, error) {
 
 // parseMemory reads an amount of memory in MiB. Zero means all of a node.
 func parseMemory(s string) (int64, error) {
-	bad := fmt.Errorf("%q is no amount of memory: write a whole number with K, M, G or T, such as 64G; without a unit it is MiB", s)
+	bad := fmt.Errorf("%q is not an amount of memory: write a whole number with K, M, G or T, such as 64G; without a unit it is MiB", s)
 	digits := strings.TrimRight(s, "kKmMgGtTbB")
 	n, err := strconv.ParseInt(digits, 10, 62)
 	if err != nil || n < 0 {
@@ -178,7 +178,7 @@ func parseCount(s string) (gpus, error) {
 		}
 		switch {
 		case err != nil || n > maxCount || typed && name == "":
-			return gpus{}, fmt.Errorf("%q is no number of GPUs: write N or TYPE:N", s)
+			return gpus{}, fmt.Errorf("%q is not a number of GPUs: write N or TYPE:N", s)
 		case total.count > 0:
 			return gpus{}, fmt.Errorf("%q asks for GPUs of several types, which one gang cannot mix: name one", s)
 		}
@@ -215,18 +215,18 @@ func parseGres(s string) (g gpus, others []string, err error) {
 			case err == nil:
 				g.count = int(n)
 			case f[1] == "":
-				return g, nil, fmt.Errorf("%q is no list of gpu:N or gpu:TYPE:N", s)
+				return g, nil, fmt.Errorf("%q is not a list of gpu:N or gpu:TYPE:N", s)
 			default:
 				g.model = f[1]
 			}
 		case 3:
 			n, err := strconv.ParseUint(f[2], 10, 31)
 			if err != nil {
-				return g, nil, fmt.Errorf("%q is no list of gpu:N or gpu:TYPE:N", s)
+				return g, nil, fmt.Errorf("%q is not a list of gpu:N or gpu:TYPE:N", s)
 			}
 			g = gpus{f[1], int(n)}
 		default:
-			return g, nil, fmt.Errorf("%q is no list of gpu:N or gpu:TYPE:N", s)
+			return g, nil, fmt.Errorf("%q is not a list of gpu:N or gpu:TYPE:N", s)
 		}
 		if g.count > maxCount {
 			return g, nil, fmt.Errorf("%q asks for more than %d GPUs", s, maxCount)
@@ -237,7 +237,7 @@ func parseGres(s string) (g gpus, others []string, err error) {
 
 // parseNodes reads N or MIN-MAX.
 func parseNodes(s string) (from, to int, err error) {
-	bad := fmt.Errorf("%q is no number of nodes: write N or MIN-MAX", s)
+	bad := fmt.Errorf("%q is not a number of nodes: write N or MIN-MAX", s)
 	if strings.ContainsAny(s, ",:") { // sizes that would all do: 1,4 or 2-8:2
 		for part := range strings.SplitSeq(s, ",") {
 			r, why := parseSpan(part)

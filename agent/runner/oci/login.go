@@ -20,7 +20,7 @@ func (l Login) store() (credentials.Store, error) {
 	// This store starts no helper program that the file may name.
 	store, err := credentials.NewMemoryStoreFromDockerConfig(l.Config)
 	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "the registrySecret of tenant %s is no config.json", l.Tenant)
+		return nil, workload.Errorf(workload.Invalid, "the registrySecret of tenant %s is not a config.json", l.Tenant)
 	}
 	return store, nil
 }

@@ -246,7 +246,7 @@ func rewind(f io.Seeker) error {
 func (f *fetch) copy(to io.Writer, d descriptor, at int64) (int64, error) {
 	ctx, cancel := context.WithCancelCause(f.ctx)
 	defer cancel(nil)
-	watch := time.AfterFunc(stalled, func() { cancel(fmt.Errorf("nothing came for %s: %w", stalled, io.ErrUnexpectedEOF)) })
+	watch := time.AfterFunc(stalled, func() { cancel(fmt.Errorf("no data arrived for %s: %w", stalled, io.ErrUnexpectedEOF)) })
 	defer watch.Stop()
 	r, err := f.repo.Blobs().Fetch(ctx, ocispec.Descriptor{MediaType: d.MediaType, Digest: digest.Digest(d.Digest), Size: d.Size})
 	if err != nil {

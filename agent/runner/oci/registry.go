@@ -123,7 +123,7 @@ func (l Login) refusal(ref string, at registry.Reference, err error) error {
 	case errors.Is(err, syscall.ENOSPC):
 		return workload.Errorf(workload.Exhausted, "image %s: %w", ref, err)
 	case errors.As(err, &certificate):
-		return workload.Errorf(workload.Unavailable, "image %s: %w", ref, err).Hint("add the authority of %s to those that the machine trusts", at.Registry)
+		return workload.Errorf(workload.Unavailable, "image %s: %w", ref, err).Hint("add the certificate authority of %s to those that the machine trusts", at.Registry)
 	case errors.As(err, &unreached):
 		return workload.Errorf(workload.Unavailable, "image %s: %s cannot be reached: %w", ref, at.Registry, err).Hint("curl https://%s/v2/ from there shows more", at.Host())
 	}

@@ -84,7 +84,7 @@ func LoginCommand(a *command.App) *cobra.Command {
 func LogoutCommand(a *command.App) *cobra.Command {
 	return a.WithClientFlags(&cobra.Command{
 		Use:   "logout",
-		Short: "End the login of this terminal, on every server",
+		Short: "Log this terminal out of every server",
 		Args:  command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			file, err := loginFilePath(a)

@@ -21,15 +21,15 @@ import (
 
 // SecretCommand returns the command `sluice secret`.
 func SecretCommand(a *command.App) *cobra.Command {
-	cmd := command.Noun("secret", "Keep keys and passwords that jobs get by name", secretSetCommand(a), secretListCommand(a), secretDeleteCommand(a), secretRotateCommand(a))
+	cmd := command.Noun("secret", "Store keys and passwords for jobs to use", secretSetCommand(a), secretListCommand(a), secretDeleteCommand(a), secretRotateCommand(a))
 	cmd.Long = "Keep keys and passwords that jobs get by name.\n\n" +
-		"A secret is for the jobs that you submit, or with --tenant for all jobs of a tenant; of\n" +
-		"two with one name a job gets its submitter's. A job names it, and its processes alone\n" +
-		"find the value:\n\n" +
+		"A secret is for the jobs that you submit, or with --tenant for all jobs of a\n" +
+		"tenant; if both have the same name, the submitter's wins. Only the processes of\n" +
+		"a job that names a secret can read it:\n\n" +
 		"  run:\n" +
 		"    secrets: [hf-token, WANDB_API_KEY=wandb]   # in the variables HF_TOKEN and WANDB_API_KEY\n" +
 		"    secretFiles: [deploy-key]                  # in the file $SLUICE_SECRETS/deploy-key\n\n" +
-		"No command and no answer shows a value again."
+		"Sluice never shows a stored value."
 	return a.WithClientFlags(cmd)
 }
 
@@ -42,8 +42,8 @@ type secretFlags struct {
 
 func (f *secretFlags) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.file, "file", "-", "file with the value; - is standard input")
-	cmd.Flags().StringVar(&f.tenant, "tenant", "", "for all jobs of this tenant, instead of yours")
-	cmd.Flags().BoolVar(&f.policy, "policy", false, "for documents, such as the key of a Feed; no job gets it")
+	cmd.Flags().StringVar(&f.tenant, "tenant", "", "set the secret for all jobs of this tenant, instead of your own jobs")
+	cmd.Flags().BoolVar(&f.policy, "policy", false, "set the secret for policy documents, such as a Feed's API key; jobs cannot read it")
 }
 
 func secretSetCommand(a *command.App) *cobra.Command {
@@ -69,9 +69,9 @@ func checkSecretNameArg(cmd *cobra.Command, args []string) error {
 		return cli.Usagef("%s: NAME is missing", cmd.CommandPath()).Hint("%s", cmd.UseLine())
 	case len(args) > 1:
 		return cli.Usagef("%s takes the name alone: a value on the command line can be read by everybody on this machine", cmd.CommandPath()).
-			Hint("give it on standard input or with --file, and replace it where it was a real one")
+			Hint("pass the value on standard input or with --file; if you typed a real secret, replace it")
 	case !workload.ValidName(args[0]):
-		return cli.Usagef("the name of a secret has 1 to 63 of a-z, 0-9 and -").Hint("such as hf-token, which jobs find in HF_TOKEN")
+		return cli.Usagef("the name of a secret has 1 to 63 lower-case letters, digits or hyphens").Hint("for example, hf-token, which jobs find in HF_TOKEN")
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func secretListCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
-		Short:   "List the secrets that your jobs can name; never their values",
+		Short:   "List the secrets that your jobs can use, without their values",
 		Args:    command.Arguments(),
 		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			r, err := c.ListSecrets(cmd.Context(), &sluicev1.ListSecretsRequest{})
@@ -216,7 +216,7 @@ func secretDeleteCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "delete NAME",
 		Aliases: []string{"rm"},
-		Short:   "Delete a secret; jobs that name it do not start any more",
+		Short:   "Delete a secret; jobs that need it can no longer start",
 		Args:    checkSecretNameArg,
 		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			s, err := c.DeleteSecret(cmd.Context(), &sluicev1.DeleteSecretRequest{Name: args[0], Tenant: tenant, Person: person, Policy: policy})
@@ -226,9 +226,9 @@ func secretDeleteCommand(a *command.App) *cobra.Command {
 			return output.ShowOne(&a.Printer, s, (*sluicev1.Secret).GetName, func(s *sluicev1.Secret) { fmt.Fprintf(a.Out, "secret %s is deleted\n", s.GetName()) })
 		}),
 	}
-	cmd.Flags().StringVar(&tenant, "tenant", "", "a tenant's secret, instead of yours")
-	cmd.Flags().StringVar(&person, "person", "", "another person's secret, for operators")
-	cmd.Flags().BoolVar(&policy, "policy", false, "a secret of policy documents")
+	cmd.Flags().StringVar(&tenant, "tenant", "", "delete this tenant's secret, instead of your own")
+	cmd.Flags().StringVar(&person, "person", "", "delete this person's secret; needs the role operator")
+	cmd.Flags().BoolVar(&policy, "policy", false, "delete a secret that policy documents use")
 	return cmd
 }
 
@@ -236,7 +236,7 @@ func secretRotateCommand(a *command.App) *cobra.Command {
 	var f secretFlags
 	cmd := &cobra.Command{
 		Use:   "rotate [NAME]",
-		Short: "Replace the value of a secret, or seal all secrets under new keys",
+		Short: "Replace the value of a secret, or encrypt all secrets with new keys",
 		Long: "Replace the value of an existing secret, from standard input or a file. Jobs that\n" +
 			"start afterwards get the new value.\n\n" +
 			"Without a name, the servers encrypt every secret with a new key, and the values\n" +

@@ -24,7 +24,7 @@ func TokenCommand(a *command.App) *cobra.Command {
 	var uses int32
 	cmd := &cobra.Command{
 		Use:     "token KIND [NAME]",
-		Short:   "Make a join token (node, server) or a person's token; list and revoke them",
+		Short:   "Create, list and revoke tokens for people, nodes and servers",
 		Example: "  sluice token node --uses 100 --life 24h --invite\n  sluice token node n07 --site bratsk-1 --hall air\n  sluice token person alice --role submitter --tenant research --bind --life 2160h --invite\n  sluice token person prometheus --role metrics",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -39,7 +39,7 @@ func TokenCommand(a *command.App) *cobra.Command {
 				return cli.Usagef("a person's token needs --role")
 			}
 			if (bind && req.Kind != "person") || (site+hall != "" && (req.Kind != "node" || req.Name == "" || site == "")) {
-				return cli.Usagef("--bind goes with a person, --site with a node's name, and --hall with --site")
+				return cli.Usagef("--bind needs a person's token, --site needs a node's name, and --hall needs --site")
 			}
 			c, err := a.Connect()
 			if err != nil {
@@ -77,13 +77,13 @@ func TokenCommand(a *command.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringSliceVar(&roles, "role", nil, "role of a person: admin, operator, finance, submitter, viewer or metrics (reads /metrics alone)")
-	cmd.Flags().StringVar(&tenant, "tenant", "", "the only tenant in which a person's token is good")
+	cmd.Flags().StringVar(&tenant, "tenant", "", "restrict a person's token to this tenant")
 	cmd.Flags().BoolVar(&bind, "bind", false, "also apply a RoleBinding that gives the person this role, in the tenant if one is named")
 	cmd.Flags().BoolVar(&invite, "invite", false, "print the one command that logs the person in or joins the machine, instead of the bare token")
-	cmd.Flags().Int32Var(&uses, "uses", 0, "how many machines a join token without a name admits (default 1)")
+	cmd.Flags().Int32Var(&uses, "uses", 0, "number of machines that may join with an unnamed join token (default 1)")
 	cmd.Flags().StringVar(&site, "site", "", "the only site at which the node may register")
-	cmd.Flags().StringVar(&hall, "hall", "", "the only hall of that site")
-	command.DurationVar(cmd.Flags(), &ttl, "life", time.Hour, "how long the token is good for; a person's without it until it is revoked")
+	cmd.Flags().StringVar(&hall, "hall", "", "the only hall in which the node may register; needs --site")
+	command.DurationVar(cmd.Flags(), &ttl, "life", time.Hour, "lifetime of the token; by default a person's token lasts until it is revoked")
 	cmd.AddCommand(tokenListCommand(a), tokenRevokeCommand(a))
 	return a.WithClientFlags(cmd)
 }

@@ -67,7 +67,7 @@ func tokenRevokeCommand(a *command.App) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "revoke NAME|ID",
-		Short: "End a token at once, or all tokens of a person",
+		Short: "Revoke a token at once, or all tokens of a person",
 		Long: "Revoke a token, or all tokens of a person. Within two seconds every server refuses\n" +
 			"them and ends their open calls. The person's jobs stay.",
 		Example: "  sluice token revoke bob",
@@ -91,6 +91,6 @@ func tokenRevokeCommand(a *command.App) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	return cmd
 }

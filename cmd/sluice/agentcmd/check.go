@@ -22,12 +22,12 @@ import (
 func agentCheckCommand(a *command.App) *cobra.Command {
 	var dir, file string
 	cmd := &cobra.Command{
-		Use: "check", Short: "Try on this machine's GPUs everything that Sluice will do with them", Args: command.Arguments(),
-		Long: "Try on this machine's GPUs everything that Sluice will do with them. The command\n" +
+		Use: "check", Short: "Test that Sluice can read, isolate and control this machine's GPUs", Args: command.Arguments(),
+		Long: "Test that Sluice can read, isolate and control this machine's GPUs. The command\n" +
 			"reads each GPU, isolates a process, runs a small CUDA program as a job and as a\n" +
-			"miner, lowers the power limit by a tenth, and restores it. Run it as root, as the\n" +
-			"agent runs. It needs no server, leaves busy GPUs alone, and exits with 1 if a\n" +
-			"check fails.",
+			"miner, lowers the power limit by a tenth, and restores it. Run it as root, as\n" +
+			"the agent runs. It needs no server, leaves busy GPUs alone, and exits with 1 if\n" +
+			"a check fails.",
 		Example: "  sudo sluice agent check --report gpus.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			report, err := checkGPUs(cmd.Context(), a, dir)
@@ -43,7 +43,7 @@ func agentCheckCommand(a *command.App) *cobra.Command {
 			return checkVerdict(a, report)
 		},
 	}
-	cmd.Flags().StringVar(&file, "report", "", "write a report for a bug to this file; it has no secrets, host names or serial numbers")
+	cmd.Flags().StringVar(&file, "report", "", "write a bug report to this file; it has no secrets, host names or serial numbers")
 	cmd.Flags().StringVar(&dir, "data-dir", defaultAgentDir, "data directory of this machine's agent; while that runs, no power limit is changed")
 	return cmd
 }

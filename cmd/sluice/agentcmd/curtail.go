@@ -24,9 +24,10 @@ func agentCurtailCommand(a *command.App) *cobra.Command {
 	var dir string
 	var flags minerWaitFlags
 	cmd := &cobra.Command{
-		Use: "curtail ADDRESS|RANGE|FILE... --to sleep|wake|WATTSW", Short: "Put miners to sleep, wake them or limit their power, at once",
-		Long: "Give one order to every miner at the given addresses, and wait until its hashrate\n" +
-			"or draw shows the effect. If an agent controls a miner, that agent undoes the\n" +
+		Use: "curtail ADDRESS|RANGE|FILE... --to sleep|wake|WATTSW", Short: "Park ASICs, wake them or cap their power directly, without a server",
+		Long: "Send one command to every miner at the given addresses, and wait until its\n" +
+			"hashrate or draw shows the effect. If an agent controls a miner, that agent\n" +
+			"undoes the\n" +
 			"order.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			order, err := parseCurtailTarget(to)
@@ -40,7 +41,7 @@ func agentCurtailCommand(a *command.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&to, "to", "", "sleep, wake, or a power target such as 2500W for each")
-	f.StringVar(&dir, "data-dir", "", "directory that stores the modes of sleeping miners; default the agent's, else ~/.local/state/sluice")
+	f.StringVar(&dir, "data-dir", "", "directory that stores the modes of parked miners; default: the agent's, else ~/.local/state/sluice")
 	flags.addFlags(cmd, time.Minute)
 	return cmd
 }
@@ -97,7 +98,7 @@ func (o *minerWaitFlags) addFlags(cmd *cobra.Command, defaultTimeout time.Durati
 	f := cmd.Flags()
 	f.DurationVar(&o.timeout, "within", defaultTimeout, "deadline for all miners, not counting the pauses of --apart")
 	f.DurationVar(&o.pause, "apart", 0, "pause between two miners, so that a hall wakes in steps")
-	f.IntVar(&o.parallel, "parallel", 64, "miners at once")
+	f.IntVar(&o.parallel, "parallel", 64, "number of miners to contact at the same time")
 	o.MinerFlags.Add(cmd)
 }
 
@@ -176,7 +177,7 @@ func showResults(a *command.App, results []control.Result, missing []fleet.Found
 		fmt.Fprintf(a.Out, "%s: %s\n", f.Addr, strings.TrimPrefix(f.Err.Error(), f.Addr.String()+" "))
 	}
 	if failed > 0 {
-		return workload.Errorf(workload.Unavailable, "%d of %d miners did not do it", failed, len(results)+len(missing))
+		return workload.Errorf(workload.Unavailable, "%d of %d miners did not carry out the command", failed, len(results)+len(missing))
 	}
 	return nil
 }

@@ -143,7 +143,7 @@ func showMachine(a *command.App, m Machine) error {
 		}
 		return nil
 	case "csv":
-		return cli.Usagef("-o csv is for lists").Hint("-o json has every field")
+		return cli.Usagef("-o csv is for lists, and this command does not support it").Hint("-o json has every field")
 	default:
 		raw, err := json.Marshal(m)
 		if err != nil {

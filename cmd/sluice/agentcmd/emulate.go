@@ -8,5 +8,5 @@ import (
 
 // agentEmulateCommand returns the commands that emulate hardware for testing drivers.
 func agentEmulateCommand(a *command.App) *cobra.Command {
-	return command.Noun("emulate", "Play hardware that is not there, on this machine", emulateMinerCommand(a), emulateChipCommand(a))
+	return command.Noun("emulate", "Emulate mining hardware on this machine", emulateMinerCommand(a), emulateChipCommand(a))
 }

@@ -41,10 +41,10 @@ func emulateMinerCommand(a *command.App) *cobra.Command {
 	var faults emulate.Faults
 	var models modelFlags
 	cmd := &cobra.Command{
-		Use: "miner", Short: "Serve recorded replies of miners, or models that obey orders", Args: cobra.NoArgs,
+		Use: "miner", Short: "Emulate ASIC miners, from recorded replies or as controllable models", Args: cobra.NoArgs,
 		Long: "Serve ASIC miners on loopback: with --replay one device for each recorded reply\n" +
 			"of a directory, byte for byte; with --model devices whose watts and hashrate\n" +
-			"follow the orders they get. They misbehave as real ones do, on request.",
+			"follow the commands they get. Other flags inject the faults of real miners.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			wanted, err := control.ParsePorts(ports)
 			if err != nil {
@@ -55,26 +55,26 @@ func emulateMinerCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			if len(list) > 1 && ports != "" {
-				return cli.Usagef("--miner-ports names the ports of one device, and %d are played", len(list))
+				return cli.Usagef("--miner-ports names the ports of one device, and %d are emulated", len(list))
 			}
 			return runEmulator(cmd.Context(), a, list, names, listen, wanted, faults, format)
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&replay, "replay", "", "directory of recorded replies (*.rpc, *.json)")
-	f.StringArrayVar(&play, "model", nil, "antminer, whatsminer, whatsminer3, braiins, axeos, luxos, vnish, avalon or epic, that obeys orders; repeat for more")
+	f.StringArrayVar(&play, "model", nil, "firmware to emulate: antminer, whatsminer, whatsminer3, braiins, axeos, luxos, vnish, avalon or epic; repeat for more")
 	f.StringVar(&listen, "listen", "127.0.0.1", "loopback address")
-	f.StringVar(&ports, "miner-ports", "", "ports of the cgminer API, HTTP, HTTPS and btminer API 3; default free ones")
+	f.StringVar(&ports, "miner-ports", "", "ports of the cgminer API, HTTP, HTTPS and btminer API 3; default: free ones")
 	f.IntVar(&faults.Chunk, "chunk", 0, "write replies in pieces of this many bytes")
-	f.DurationVar(&faults.Pause, "pause", 0, "wait between the pieces")
+	f.DurationVar(&faults.Pause, "pause", 0, "pause between the pieces of a reply; see --chunk")
 	f.IntVar(&faults.ResetAfter, "reset-after", 0, "reset connections after this many bytes of each reply")
 	f.BoolVar(&faults.NoNUL, "no-nul", false, "end replies without NUL")
 	f.BoolVar(&faults.Hold, "hold", false, "keep connections open after the reply")
 	f.BoolVar(&faults.Silent, "silent", false, "take requests and never answer")
-	f.DurationVar(&models.delay, "delay", 3*time.Second, "how long a model takes to obey")
-	f.DurationVar(&models.startup.Start, "start", 0, "how long a model has no hashrate after a wake or a change of pools, such as 3m")
-	f.DurationVar(&models.startup.Tune, "tune", 0, "how long a model then tunes at a lower hashrate")
-	f.Int64Var(&models.feePPM, "fee-ppm", 0, "developer fee of a model's firmware in parts per million")
+	f.DurationVar(&models.delay, "delay", 3*time.Second, "how long an emulated miner takes to carry out a command")
+	f.DurationVar(&models.startup.Start, "start", 0, "how long an emulated miner has no hashrate after a wake or a change of pools, such as 3m")
+	f.DurationVar(&models.startup.Tune, "tune", 0, "how long an emulated miner tunes at a lower hashrate after its start")
+	f.Int64Var(&models.feePPM, "fee-ppm", 0, "developer fee of an emulated miner's firmware in parts per million")
 	f.StringVarP(&format, "output", "o", "table", "table or json, a line for each device")
 	return cmd
 }

@@ -16,10 +16,11 @@ func agentGiveBackCommand(a *command.App) *cobra.Command {
 	var undo bool
 	cmd := &cobra.Command{
 		Use: "give-back", Short: "Give this node's GPUs back to Kubernetes or Slurm", Args: cobra.NoArgs,
-		Long: "Give this node's GPUs back to Kubernetes or Slurm. Sluice ends its miners and jobs\n" +
-			"on them, each within its grace, and opens the node. The guest's own work goes on.\n" +
-			"Sluice then leaves the GPUs alone until --undo, even under a power cap. The command\n" +
-			"needs no server. If the agent is stopped, it ends all of the node's workloads.",
+		Long: "Give this node's GPUs back to Kubernetes or Slurm. Sluice ends its miners and\n" +
+			"jobs on them, each within its grace period, and lets that scheduler use the\n" +
+			"node. Its own work continues. Sluice then leaves the GPUs alone until --undo,\n" +
+			"even under a power cap. The command needs no server. If the agent is stopped, it\n" +
+			"ends all of the node's workloads.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := command.FlagsFromEnvironment(a, cmd); err != nil {
 				return err

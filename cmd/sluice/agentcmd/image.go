@@ -17,7 +17,7 @@ import (
 func agentImageCommand(a *command.App) *cobra.Command {
 	var dataDir string
 	store := func() oci.Store { return oci.Store{Dir: filepath.Join(dataDir, agent.ImageDir)} }
-	cmd := &cobra.Command{Use: "image", Short: "Look after the container images of this node"}
+	cmd := &cobra.Command{Use: "image", Short: "List, pull and import the container images of this node"}
 	add := &cobra.Command{
 		Use: "import LAYOUT", Short: "Check and unpack the images of an OCI layout directory", Args: command.Arguments("LAYOUT"),
 		Long: "Check and unpack the images of an OCI layout directory, for nodes without a\n" +

@@ -20,15 +20,15 @@ import (
 // addGuestFlags registers the flags that name the guest: the Kubernetes or Slurm that may borrow this node.
 func addGuestFlags(f *pflag.FlagSet, c *guest.Config) {
 	f.StringVar((*string)(&c.Kind), "guest", "", "scheduler to which a Service may lend this node: kubernetes or slurm")
-	f.StringVar(&c.Node, "guest-node", "", "name of this node in the guest; empty = that of --node")
-	f.StringVar(&c.File, "guest-config", "", "kubeconfig or slurm.conf for the guest's tools; Kubernetes needs one")
+	f.StringVar(&c.Node, "guest-node", "", "name of this node in Kubernetes or Slurm; default: the value of --node")
+	f.StringVar(&c.File, "guest-config", "", "path of the kubeconfig (required for Kubernetes) or of slurm.conf")
 }
 
 // addGuestDaemonFlags registers the flags by which the agent polls, stops and restarts a guest scheduler.
 func addGuestDaemonFlags(f *pflag.FlagSet, c *guest.Config) {
-	f.StringVar(&c.Stop, "guest-stop", "", "shell command that stops the daemon of a guest that does not leave; empty = systemctl stop kubelet, or slurmd")
-	f.StringVar(&c.Start, "guest-start", "", "shell command that starts that daemon again; empty = systemctl start kubelet, or slurmd")
-	f.DurationVar(&c.Poll, "guest-poll", guest.DefaultPoll, "time between two readings of the guest's queue")
+	f.StringVar(&c.Stop, "guest-stop", "", "shell command that stops Kubernetes or Slurm here if it does not free the GPUs; default: systemctl stop kubelet, or slurmd")
+	f.StringVar(&c.Start, "guest-start", "", "shell command that undoes --guest-stop; default: systemctl start kubelet, or slurmd")
+	f.DurationVar(&c.Poll, "guest-poll", guest.DefaultPoll, "how often to read the queue of Kubernetes or Slurm")
 }
 
 // validateGuestFlags validates the --guest flags. It defaults the node's name in the guest scheduler to node,
@@ -62,7 +62,7 @@ func agentLendCommand(a *command.App) *cobra.Command {
 	var dir string
 	var grace time.Duration
 	cmd := &cobra.Command{
-		Use: "lend", Short: "Keep this node open to its guest until a signal comes", Args: cobra.NoArgs, Hidden: true,
+		Use: "lend", Short: "Lend this node to Kubernetes or Slurm until this process gets a signal", Args: cobra.NoArgs, Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			// The job's checkpoint signal may be any of these.
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2)
@@ -80,6 +80,6 @@ func agentLendCommand(a *command.App) *cobra.Command {
 	}
 	addGuestFlags(cmd.Flags(), &config)
 	addDataDirFlag(cmd, &dir)
-	cmd.Flags().DurationVar(&grace, "grace", time.Minute, "time that the guest has to leave")
+	cmd.Flags().DurationVar(&grace, "grace", time.Minute, "time that Kubernetes or Slurm gets to free the GPUs")
 	return cmd
 }

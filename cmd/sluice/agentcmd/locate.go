@@ -27,8 +27,8 @@ func agentLocateCommand(a *command.App) *cobra.Command {
 func agentRebootCommand(a *command.App) *cobra.Command {
 	return forEachMiner(a, &cobra.Command{
 		Use: "reboot ADDRESS|RANGE|FILE...", Short: "Restart miners on the network",
-		Long: "Restart every miner at the given addresses. The miners keep their settings. Those\n" +
-			"that an agent steers mine again within minutes.",
+		Long: "Restart every miner at the given addresses. The miners keep their settings.\n" +
+			"Those that an agent controls mine again within minutes.",
 	}, func(ctx context.Context, m *control.Miner) error { return m.Reboot(ctx) })
 }
 

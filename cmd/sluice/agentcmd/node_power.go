@@ -14,7 +14,7 @@ type nodePowerFlags struct{ stated, meter string }
 
 func (p *nodePowerFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&p.stated, "node-power", "", "what this machine draws without its GPUs, such as 150W, or as IDLE,BUSY such as 1.2kW,3kW; caps, costs and proofs include it")
-	f.StringVar(&p.meter, "node-meter", "", "measure that draw with acpi (the kernel's power meter) or ipmi (ipmitool and DCMI); --node-power serves until it is measured")
+	f.StringVar(&p.meter, "node-meter", "", "measure the machine's power with acpi (the kernel's power meter) or ipmi (ipmitool and DCMI); --node-power applies until the first reading")
 }
 
 func (p *nodePowerFlags) parse() (power agent.NodePower, err error) {
@@ -30,7 +30,7 @@ func (p *nodePowerFlags) parse() (power agent.NodePower, err error) {
 	case "ipmi":
 		power.Meter = nodepower.IPMI("ipmitool")
 	default:
-		return power, cli.Usagef("--node-meter: %q is no meter: write acpi or ipmi", p.meter)
+		return power, cli.Usagef("--node-meter: %q is not a meter: write acpi or ipmi", p.meter)
 	}
 	return power, nil
 }

@@ -24,11 +24,11 @@ import (
 // network ASICs of an agent. The agent starts it and names the devices; see runner.Pilot.
 func agentPilotCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "pilot DIR", Short: "Steer the ASICs that an agent names", Args: cobra.ExactArgs(1), Hidden: true,
+		Use: "pilot DIR", Short: "Control ASICs on behalf of an agent", Args: cobra.ExactArgs(1), Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			answers := os.NewFile(shim.ReadyFD, "answers")
 			if _, err := answers.Stat(); err != nil {
-				return cli.Usagef("%s is started by agents alone", cmd.CommandPath())
+				return cli.Usagef("%s is internal: only an agent starts it", cmd.CommandPath())
 			}
 			runner.Pilot(cmd.Context(), a.In, answers, controlDevice)
 			return nil

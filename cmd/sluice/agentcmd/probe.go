@@ -20,7 +20,7 @@ func agentProbeCommand(a *command.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if port != "" {
 				if len(args) > 0 {
-					return cli.Usagef("--serial looks at one port; give it alone")
+					return cli.Usagef("--serial probes one port, and cannot be combined with addresses or --replay")
 				}
 				return probeSerial(cmd.Context(), a, port, a.View.Format)
 			}

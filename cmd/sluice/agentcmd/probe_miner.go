@@ -45,7 +45,7 @@ type MinerFlags struct{ Ports, Logins string }
 func (m *MinerFlags) Add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&m.Ports, "miner-ports", "", "ports of the cgminer API, HTTP, HTTPS and btminer API 3; default 4028,80,443,4433")
-	f.StringVar(&m.Logins, "miner-logins", "", "file of lines \"FAMILY|ADDRESS|RANGE USER PASSWORD\"; without it miners are only read")
+	f.StringVar(&m.Logins, "miner-logins", "", `file of lines "FAMILY|ADDRESS|RANGE USER PASSWORD"; Sluice needs a login to control a miner`)
 }
 
 // Parse returns the ports and logins that the flags name.
@@ -82,7 +82,7 @@ type probeFlags struct {
 func (p *probeFlags) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVar(&p.replay, "replay", nil, "recorded reply to read instead, - for standard input; repeat for more")
-	f.BoolVar(&p.sameDevice, "one", false, "all recorded replies are of one device")
+	f.BoolVar(&p.sameDevice, "one", false, "treat all --replay files as replies of one device")
 	f.BoolVar(&p.listModels, "models", false, "list the families of miners, with their readings and controls")
 	p.MinerFlags.Add(cmd)
 }

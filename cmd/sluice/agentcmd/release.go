@@ -32,7 +32,7 @@ func agentReleaseCommand(a *command.App) *cobra.Command {
 		},
 	}
 	addDataDirFlag(cmd, &dir)
-	cmd.Flags().BoolVar(&asleep, "asleep", false, "leave them asleep")
+	cmd.Flags().BoolVar(&asleep, "asleep", false, "leave the miners parked")
 	flags.addFlags(cmd, 10*time.Minute)
 	return cmd
 }

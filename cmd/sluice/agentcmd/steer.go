@@ -25,7 +25,7 @@ import (
 func agentSteerCommand(a *command.App) *cobra.Command {
 	var o controlFlags
 	cmd := &cobra.Command{
-		Use: "steer", Short: "Have an ASIC mine for a pool, and sleep at the end", Args: cobra.NoArgs, Hidden: true,
+		Use: "steer", Short: "Make an ASIC mine for a pool, and park it when this command ends", Args: cobra.NoArgs, Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, err := o.newSession(a)
 			if err != nil {
@@ -49,11 +49,11 @@ func (o *controlFlags) addFlags(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.pools, "pool", nil, "pool to mine for; repeat for more, in order of preference")
 	f.StringVar(&o.worker, "worker", "", "user at the pool")
 	f.StringVar(&o.password, "password", "x", "password at the pool")
-	f.Int64Var(&o.base.Power, "power", 0, "power target in watts; 0 leaves it")
+	f.Int64Var(&o.base.Power, "power", 0, "power target in watts; 0 keeps the current target")
 	f.StringVar(&o.base.API, "api", "", "loopback address of the statistics API; its token comes from "+minerapi.TokenEnv)
-	f.DurationVar(&o.base.Every, "every", 15*time.Second, "how often the device is looked at")
-	f.DurationVar(&o.base.Watch.Within, "settle", 10*time.Minute, "how long the device may take to obey")
-	f.StringVar(&o.logLevel, "log-level", "info", "debug, info, warn or error")
+	f.DurationVar(&o.base.Every, "every", 15*time.Second, "how often to poll the device")
+	f.DurationVar(&o.base.Watch.Within, "settle", 10*time.Minute, "how long the device may take to carry out a command")
+	f.StringVar(&o.logLevel, "log-level", "info", "log level: debug, info, warn or error")
 }
 
 // newSession builds the control session for the device that the environment names.
@@ -73,7 +73,7 @@ func (o *controlFlags) newSession(a *command.App) (*control.Session, error) {
 		_, address, _ := strings.Cut(url, "://")
 		address, _, _ = strings.Cut(cmp.Or(address, url), "/")
 		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" || strings.ContainsAny(url, " \t") {
-			return nil, workload.Errorf(workload.Invalid, "--pool %q is no address of a pool", url).Hint("write stratum+tcp://HOST:PORT")
+			return nil, workload.Errorf(workload.Invalid, "--pool %q is not an address of a pool", url).Hint("write stratum+tcp://HOST:PORT")
 		}
 		if p := (control.PoolSetting{URL: url, User: o.worker, Password: o.password}); !slices.Contains(s.Pools, p) {
 			s.Pools = append(s.Pools, p)

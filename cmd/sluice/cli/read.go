@@ -50,7 +50,7 @@ func Stream(stdin Stdin, file string, limit int64, read func(io.Reader) error) e
 		}
 		defer f.Close()
 		if info, err := f.Stat(); err == nil && info.IsDir() {
-			return workload.Errorf(workload.Invalid, "%s: is a folder, where one file is meant", file)
+			return workload.Errorf(workload.Invalid, "%s: is a folder, but a file is expected", file)
 		}
 		in = f
 	} else if stdin.TTY {

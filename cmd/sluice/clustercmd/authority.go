@@ -19,12 +19,13 @@ func authorityCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "authority",
 		Short: "Show the cluster's certificate authority, or replace it without stopping anything",
-		Long: "Show the authority that certifies servers, nodes and the keys that sign plans. To\n" +
-			"replace it, first run `replace`: all machines then trust the next authority beside\n" +
-			"the old one. Give every client the file that --pem prints. Then run `switch`: the\n" +
-			"next authority renews all certificates. The old authority is dropped once nobody\n" +
-			"needs it.\n\n" +
-			"Every server has the authority's key, until `keep` limits it to some servers.",
+		Long: "Show the certificate authority that certifies servers, nodes and the keys that\n" +
+			"sign plans. To replace it, first run `replace`: all machines then trust the next\n" +
+			"certificate authority beside the old one. Give every client the file that --pem\n" +
+			"prints. Then run `switch`: the next certificate authority renews all\n" +
+			"certificates. The old certificate authority is dropped once nobody needs it.\n\n" +
+			"Every server has the certificate authority's key, until `keep` limits it to some\n" +
+			"servers.",
 		Args: command.Arguments(),
 		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			r, err := c.GetAuthority(cmd.Context(), &sluicev1.GetAuthorityRequest{})
@@ -38,7 +39,7 @@ func authorityCommand(a *command.App) *cobra.Command {
 			return showAuthority(a, r)
 		}),
 	}
-	cmd.Flags().BoolVar(&pem, "pem", false, "print the certificates, as --cacert takes them, and nothing else")
+	cmd.Flags().BoolVar(&pem, "pem", false, "print only the CA certificates, in the PEM format that --cacert reads")
 	cmd.AddCommand(authorityStepCommand(a, false), authorityStepCommand(a, true), authorityKeepCommand(a))
 	return cmd
 }
@@ -47,12 +48,12 @@ func authorityKeepCommand(a *command.App) *cobra.Command {
 	var yes, everywhere bool
 	cmd := &cobra.Command{
 		Use:   "keep SERVER...",
-		Short: "Choose the servers that keep the authority's key; the others delete it",
-		Long: "Choose the servers that keep the authority's key. The other servers delete their\n" +
-			"copies once the chosen servers have it, and then ask those to sign. Machines can\n" +
-			"join and renew certificates while one chosen server runs. Existing certificates\n" +
-			"last for days without one. Choose two servers, and keep a copy of ca/ca.key in a\n" +
-			"safe place.",
+		Short: "Choose the servers that keep the certificate authority's key; the others delete it",
+		Long: "Choose the servers that keep the certificate authority's key. The other servers\n" +
+			"delete their copies once the chosen servers have it, and then ask those to sign.\n" +
+			"Machines can join and renew certificates while one chosen server runs. Existing\n" +
+			"certificates last for days without one. Choose two servers, and keep a copy of\n" +
+			"ca/ca.key in a safe place.",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if everywhere == (len(args) > 0) {
 				return cli.Usagef("%s: name servers, or give --everywhere", cmd.CommandPath()).Hint("sluice cluster members")
@@ -60,9 +61,9 @@ func authorityKeepCommand(a *command.App) *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			question := "Take the authority's key off all servers but " + cli.Clean(strings.Join(args, ", ")) + "?"
+			question := "Take the certificate authority's key off all servers but " + cli.Clean(strings.Join(args, ", ")) + "?"
 			if everywhere {
-				question = "Give the authority's key to every server?"
+				question = "Give the certificate authority's key to every server?"
 			}
 			c, err := a.ConfirmAndConnect(cmd.Context(), yes, question)
 			if err != nil {
@@ -76,7 +77,7 @@ func authorityKeepCommand(a *command.App) *cobra.Command {
 			return showAuthority(a, r)
 		},
 	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	cmd.Flags().BoolVar(&everywhere, "everywhere", false, "every server keeps the key, including servers that join later")
 	return cmd
 }
@@ -86,16 +87,16 @@ func authorityStepCommand(a *command.App, isSwitch bool) *cobra.Command {
 	var yes, force bool
 	cmd := &cobra.Command{
 		Use:   "replace",
-		Short: "Create the next authority, which all machines trust beside the current one",
+		Short: "Create the next certificate authority, which all machines trust beside the current one",
 		Args:  command.Arguments(),
 	}
 	question := "Make another authority for this cluster?"
 	if isSwitch {
 		cmd.Use, cmd.Short = "switch", "Switch to the next authority, and drop the old one once no machine needs it"
-		question = "Renew all certificates by the next authority? Every client needs the new file: sluice cluster authority --pem"
-		cmd.Flags().BoolVar(&force, "force", false, "switch even if some machines do not know the next authority; they must enrol again")
+		question = "Renew all certificates by the next certificate authority? Every client needs the new file: sluice cluster authority --pem"
+		cmd.Flags().BoolVar(&force, "force", false, "switch even if some machines do not know the next certificate authority; they must enrol again")
 	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := a.ConfirmAndConnect(cmd.Context(), yes, question)
 		if err != nil {

@@ -22,7 +22,7 @@ import (
 
 // Command returns the command `sluice cluster`.
 func Command(a *command.App) *cobra.Command {
-	return a.WithClientFlags(command.Noun("cluster", "Set up servers and look after them: members, leadership, freeze, backups",
+	return a.WithClientFlags(command.Noun("cluster", "Set up and manage servers: members, leadership, freeze, backups",
 		clusterInitCommand(a), clusterJoinCommand(a), clusterStatusCommand(a), clusterMembersCommand(a), clusterTransferCommand(a), clusterRemoveCommand(a), clusterMoveCommand(a), clusterReplaceEtcdCommand(a), clusterRecoverCommand(a), clusterRaiseCommand(a), clusterFreezeCommand(a), clusterThawCommand(a), snapshotCommand(a), authorityCommand(a)))
 }
 
@@ -151,7 +151,7 @@ func yesNo(value bool) string {
 func clusterTransferCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "transfer [SERVER]",
-		Short: "Hand leadership to a server, by default the most current",
+		Short: "Transfer leadership to another server, by default the most up-to-date one",
 		Args: func(cmd *cobra.Command, args []string) error {
 			return command.Arguments([]string{"SERVER"}[:min(len(args), 1)]...)(cmd, args)
 		},
@@ -175,11 +175,11 @@ func clusterRemoveCommand(a *command.App) *cobra.Command {
 	var yes, force bool
 	cmd := &cobra.Command{
 		Use:   "remove SERVER",
-		Short: "Take a server out of the group for good",
-		Long: "Remove a server for good, because it is lost or has lost its disk. A removed\n" +
-			"server ends, and can return only with an empty data directory. It also leaves the\n" +
-			"cluster's own etcd. To remove the leader, transfer leadership first. The command\n" +
-			"is refused unless a majority of the remaining servers is reachable.",
+		Short: "Remove a server from the cluster permanently",
+		Long: "Remove a server permanently, because it is lost or has lost its disk. A removed\n" +
+			"server ends, and can return only with an empty data directory. It also leaves\n" +
+			"the cluster's own etcd. To remove the leader, transfer leadership first. The\n" +
+			"command is refused unless a majority of the remaining servers is reachable.",
 		Args: command.Arguments("SERVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.ConfirmAndConnect(cmd.Context(), yes, fmt.Sprintf("Remove server %s from the group?", cli.Clean(args[0])))
@@ -196,7 +196,7 @@ func clusterRemoveCommand(a *command.App) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	cmd.Flags().BoolVar(&force, "force", false, "remove it even if too few other servers are reachable")
 	return cmd
 }
@@ -211,11 +211,11 @@ func clusterFreezeCommand(a *command.App) *cobra.Command {
 		Short: "Stop new decisions: running work continues, and nothing moves or starts",
 		Long: "Stop new decisions: running work goes on, nothing is moved, stopped or started.\n" +
 			"Agents keep bans, caps and thermal limits by themselves. It is a policy document,\n" +
-			"Override/" + freezeName + "; without --for it lasts until thaw.",
+			"Override/" + freezeName + `; by default it lasts until "sluice cluster thaw".`,
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.Reason == "" {
-				return cli.Usagef("%s: --reason is missing", cmd.CommandPath()).Hint("later readers need the reason")
+				return cli.Usagef("%s: --reason is missing", cmd.CommandPath()).Hint("add --reason TEXT, so that others can see why")
 			}
 			o.Yes = true
 			return policycmd.ApplyOverrides(cmd.Context(), a, "freeze", []policycmd.Override{{Name: freezeName, Rule: "freeze: true\n"}}, o, "")

@@ -23,9 +23,9 @@ type etcdFlags struct {
 }
 
 func (e *etcdFlags) addTLSFlags(f *pflag.FlagSet) {
-	f.StringVar(&e.cacert, "etcd-cacert", "", "CA certificate of an etcd that is there already")
-	f.StringVar(&e.cert, "etcd-cert", "", "client certificate for it")
-	f.StringVar(&e.key, "etcd-key", "", "key of that certificate")
+	f.StringVar(&e.cacert, "etcd-cacert", "", "CA certificate of your existing etcd")
+	f.StringVar(&e.cert, "etcd-cert", "", "client certificate for your existing etcd")
+	f.StringVar(&e.key, "etcd-key", "", "private key for --etcd-cert")
 }
 
 func (e etcdFlags) external() bool { return e.endpoints != embeddedEtcd && e.endpoints != ownEtcd }
@@ -33,7 +33,7 @@ func (e etcdFlags) external() bool { return e.endpoints != embeddedEtcd && e.end
 func (e *etcdFlags) validate() error {
 	if !e.external() {
 		if e.cacert+e.cert+e.key != "" {
-			return cli.Usagef("certificates are for an etcd that is there already: name it with --etcd https://HOST:2379")
+			return cli.Usagef("the etcd certificate flags need an existing etcd: name it with --etcd https://HOST:2379")
 		}
 		return nil
 	}

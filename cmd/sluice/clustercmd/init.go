@@ -45,7 +45,7 @@ func (n *clusterAnswers) questions(a *command.App) []setupQuestion {
 	nameCheck := func(value *string) func() error {
 		return func() error {
 			if !workload.ValidName(*value) {
-				return cli.Usagef("%q must be 1 to 63 of a-z, 0-9 and hyphen", cli.Clean(*value))
+				return cli.Usagef("%q must be 1 to 63 lower-case letters, digits or hyphens", cli.Clean(*value))
 			}
 			return nil
 		}
@@ -64,14 +64,14 @@ func (n *clusterAnswers) questions(a *command.App) []setupQuestion {
 		{"nodes", "First nodes, by name (more can join at any time)", "", &n.nodes, func() error {
 			for _, node := range n.nodeNames() {
 				if !workload.ValidName(node) {
-					return cli.Usagef("%q is not a node name: use 1 to 63 of a-z, 0-9 and -", cli.Clean(node))
+					return cli.Usagef("%q is not a node name: use 1 to 63 lower-case letters, digits or hyphens", cli.Clean(node))
 				}
 			}
 			return nil
 		}},
 		{"admin", "Name of the first admin", cmp.Or(a.Env("SUDO_USER"), "admin"), &n.admin, func() error {
 			if n.admin == "" || len(n.admin) > 128 {
-				return cli.Usagef("a person has a name of at most 128 bytes")
+				return cli.Usagef("a person's name must be at most 128 bytes long")
 			}
 			return nil
 		}},
@@ -87,12 +87,12 @@ func newClusterInitCommand(a *command.App, n *clusterAnswers) *cobra.Command {
 		Use:   "init",
 		Short: "Set up a new cluster: this machine's server, and the commands for the other machines",
 		Long: "Set up a new cluster. The command asks a few questions, each with a default. It\n" +
-			"writes the cluster's authority, a first policy, and the settings of this machine's\n" +
-			"server. With --start it starts that server. It then prints the commands to run on\n" +
-			"the other servers and on the nodes.\n\n" +
+			"writes the cluster's certificate authority, a first policy, and the settings of\n" +
+			"this machine's server. With --start it starts that server. It then prints the\n" +
+			"commands to run on the other servers and on the nodes.\n\n" +
 			"With --rig the machine also becomes a node. The command then looks at its GPUs,\n" +
-			"its installed miners and the ASICs that you name. It asks for the price of power,\n" +
-			"the pools and the wallets, and writes the policy to " + setup.PolicyFile + ".\n\n" +
+			"its installed miners and the ASICs that you name. It asks for the price of\n" +
+			"power, the pools and the wallets, and writes the policy to " + setup.PolicyFile + ".\n\n" +
 			"Flags, or a file of `flag: value` lines, answer the questions in advance. Without\n" +
 			"a terminal the command asks nothing.\n\n" +
 			"A repeat with the same answers changes nothing, and prints the same commands.",
@@ -119,7 +119,7 @@ func newClusterInitCommand(a *command.App, n *clusterAnswers) *cobra.Command {
 	n.rig.addFlags(cmd)
 	addStartFlag(f, &n.start)
 	command.DurationVar(f, &n.tokenTTL, "life", 24*time.Hour, "lifetime of the join tokens")
-	f.StringVarP(&n.file, "file", "f", "", "`FILE` with answers, - for standard input")
+	f.StringVarP(&n.file, "file", "f", "", "`FILE` with answers to the setup questions, - for standard input")
 	return cmd
 }
 
@@ -134,7 +134,7 @@ func (n *clusterAnswers) collectAnswers(a *command.App, cmd *cobra.Command) erro
 	v := setupDialogue{a: a, ctx: cmd.Context(), in: bufio.NewReader(a.In), interactive: a.InTTY && a.ErrTTY && n.file != "-" && !n.repeat,
 		given: func(name string) bool { return cmd.Flags().Changed(name) || fromFile[name] }}
 	if i := slices.IndexFunc(rigFlags, v.given); i >= 0 && !n.rig.enabled {
-		return cli.Usagef("--%s describes a rig", rigFlags[i]).Hint("add --rig")
+		return cli.Usagef("--%s needs --rig", rigFlags[i]).Hint("add --rig")
 	}
 	newRig := n.rig.enabled && !n.repeat
 	if newRig {
@@ -175,7 +175,7 @@ func (n *clusterAnswers) readAnswerFile(a *command.App, cmd *cobra.Command, from
 	known = slices.Concat(known, []string{"life", "start", "etcd-cacert", "etcd-cert", "etcd-key", "rig"}, rigFlags)
 	for key, value := range answers {
 		if !slices.Contains(known, key) {
-			e := cli.Usagef("%s: there is no answer %q", n.file, cli.Clean(key))
+			e := cli.Usagef("%s: %q is not a setup question", n.file, cli.Clean(key))
 			if near := workload.Nearest(key, known); near != "" {
 				return e.Hint("did you mean %s?", near)
 			}
@@ -326,7 +326,7 @@ func (n *clusterAnswers) printNextSteps(a *command.App, runsEtcd bool, tokens se
 		fmt.Fprintf(a.Out, "\nEach token lets one machine in, until %s.", a.Time(tokens.Until.UnixMilli()))
 	}
 	fmt.Fprint(a.Out, "\n`sluice token node --invite` and `sluice token server --invite` print the command for another machine.")
-	fmt.Fprintf(a.Out, "\nThe page is at https://%s:7080/. %s\n", n.parsedServers[0].Host, n.configureAdminClient(a))
+	fmt.Fprintf(a.Out, "\nThe dashboard is at https://%s:7080/. %s\n", n.parsedServers[0].Host, n.configureAdminClient(a))
 	fmt.Fprintf(a.Out, "Only this machine gets the admin's token. Keep a secret copy of %s elsewhere: you need it to replace this server.\n", filepath.Join(setup.ServerData, scheduler.AdminToken))
 }
 

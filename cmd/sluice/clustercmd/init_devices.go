@@ -55,7 +55,7 @@ func (r *rigAnswers) findGPUs(v setupDialogue, m setup.Machine) error {
 			v.printLine("Found %d x %s. Its driver reports no power limit: add it to gpus in the policy, or it takes no jobs.", len(cards), gpu.Model)
 			continue
 		case estimated:
-			v.printLine("Found %d x %s, in use. Its draw at rest is estimated as %d W.", len(cards), gpu.Model, gpu.Idle)
+			v.printLine("Found %d x %s, in use. Its draw when parked is estimated as %d W.", len(cards), gpu.Model, gpu.Idle)
 		default:
 			v.printLine("Found %d x %s.", len(cards), gpu.Model)
 		}
@@ -195,7 +195,7 @@ func (r *rigAnswers) probeASICs(ctx context.Context) error {
 	}
 	for _, p := range list {
 		if p.Silent {
-			return workload.Errorf(workload.Unavailable, "nothing answers at %s", p.Address).Hint("correct the address, or name a range, in which addresses may be silent")
+			return workload.Errorf(workload.Unavailable, "nothing answers at %s", p.Address).Hint("correct the address, or give a range; Sluice skips the unused addresses of a range")
 		}
 		if p.Found != nil && p.Report == nil {
 			return workload.Errorf(workload.Unavailable, "the %s at %s cannot be read: %s", p.Found.Family, p.Address, p.Error).Hint("give its login with --miner-logins, or leave it out")
@@ -284,7 +284,7 @@ func (r *rigAnswers) parseASICPowerFlags(models [][]agentcmd.ProbeResult) (map[w
 		}
 		model = strings.TrimSpace(model)
 		if !slices.Contains(names, model) {
-			return nil, cli.Usagef("no ASIC is a %q", cli.Clean(model)).Hint("found: %s", cmp.Or(strings.Join(names, ", "), "none"))
+			return nil, cli.Usagef("no ASIC of the model %q was found", cli.Clean(model)).Hint("found: %s", cmp.Or(strings.Join(names, ", "), "none"))
 		}
 		draws[workload.ModelName(model)] = strings.TrimSpace(watts)
 	}
@@ -310,7 +310,7 @@ func (r *rigAnswers) addASICModel(v setupDialogue, machines []agentcmd.ProbeResu
 	}
 	v.printLine("Found %d x %s (%s).", len(machines), model, cmp.Or(asic.Algorithm, "unknown algorithm"))
 	if readOnly > 0 {
-		v.printLine("Sluice will only watch %d of them: a login is missing or refused, or their firmware takes no orders.", readOnly)
+		v.printLine("Sluice will only watch %d of them: a login is missing or refused, or their firmware takes no commands.", readOnly)
 	}
 	draw, given := draws[model]
 	if metered && !given && asic.Algorithm != "" {
@@ -343,7 +343,7 @@ func parseASICPower(text string) (int64, error) {
 	}
 	watts, err := workload.ParseWatts(text)
 	if err == nil && watts <= 0 {
-		return 0, cli.Usagef("%q is no draw of a mining machine", cli.Clean(text))
+		return 0, cli.Usagef("%q is not a plausible power draw for an ASIC", cli.Clean(text))
 	}
 	return watts, err
 }

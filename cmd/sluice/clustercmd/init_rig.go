@@ -47,14 +47,14 @@ const poolSyntax = "COIN URL WALLET [fee=1%] [password=TEXT]"
 func (r *rigAnswers) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.BoolVar(&r.enabled, "rig", false, "make this machine a node too: find its devices and miners, and write a policy that mines")
-	f.StringVar(&r.miners, "miners", "", "ASICs of the rig, as addresses, ranges and CSV files; nothing else is looked at")
+	f.StringVar(&r.miners, "miners", "", "ASICs of the rig, as addresses, ranges and CSV files; Sluice contacts no other address")
 	r.minerFlags.Add(cmd)
 	f.StringVar(&r.minerDir, "miner-dir", setup.MinerDir, "folder with the rig's mining programs; the PATH is searched too")
 	f.StringArrayVar(&r.asicPower, "asic-power", nil, "draw of an ASIC model that reports none, as 'Antminer S19 Pro=3250W'; repeat for more")
 	f.StringVar(&r.powerPrice, "power-price", "", "the rig's price of power, such as '0.06 USD/kWh'")
 	f.StringVar(&r.prices, "prices", "whattomine", "public source of the rig's coin prices: whattomine, nicehash or mempool")
-	f.StringVar(&r.pricesURL, "prices-url", "", "address of a mirror of that source")
-	f.StringVar(&r.usdRate, "usd-rate", "", "price of one US dollar in the currency of --power-price, if the source does not quote in that")
+	f.StringVar(&r.pricesURL, "prices-url", "", "URL of a mirror of the --prices source")
+	f.StringVar(&r.usdRate, "usd-rate", "", "price of one US dollar in the currency of --power-price, if the source does not quote in that currency")
 	f.StringArrayVar(&r.pools, "pool", nil, "pool of the rig, as '"+poolSyntax+"', with account=NAME for WALLET where the pool has accounts; repeat for more")
 }
 

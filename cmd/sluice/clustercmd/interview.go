@@ -96,7 +96,7 @@ func (v setupDialogue) ask(q setupQuestion) (string, error) {
 		return "", v.ctx.Err()
 	case t := <-got:
 		if t.err != nil && t.line == "" {
-			return "", &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "nothing was changed: the questions were not answered to their end")}
+			return "", &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "nothing was changed: the input ended before the last question")}
 		}
 		return strings.TrimSpace(t.line), nil
 	}

@@ -45,7 +45,7 @@ func (j *joinRequest) parseArgs(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if !workload.ValidName(j.id) {
-		return cli.Usagef("%q must be 1 to 63 of a-z, 0-9 and hyphen", cli.Clean(j.id)).Hint("write a NAME before the token")
+		return cli.Usagef("%q must be 1 to 63 lower-case letters, digits or hyphens", cli.Clean(j.id)).Hint("write a NAME before the token")
 	}
 	if j.servers == "" {
 		return cli.Usagef("%s: --servers is missing", cmd.CommandPath()).Hint("`sluice token KIND --invite` prints the whole command")
@@ -72,7 +72,7 @@ func clusterJoinCommand(a *command.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&j.servers, "servers", "", "running servers, by name or address, or each as NAME=HOST; it may list this machine too")
-	cmd.Flags().StringVar(&j.advertise, "advertise", "", "host by which others reach this server; default its entry in --servers, or else its address on the route to them")
+	cmd.Flags().StringVar(&j.advertise, "advertise", "", "host name or IP address at which others reach this server; default: its entry in --servers, or else its address on the route to them")
 	cmd.Flags().StringVar(&j.etcd.endpoints, "etcd", embeddedEtcd, "https://HOST:2379 of your own etcd, if the cluster uses that")
 	addStartFlag(cmd.Flags(), &j.start)
 	j.etcd.addTLSFlags(cmd.Flags())
@@ -168,8 +168,8 @@ func NodeJoinCommand(a *command.App) *cobra.Command {
 	f.StringVar(&j.servers, "servers", "", "running servers, by name or address; the node learns the others")
 	addStartFlag(f, &j.start)
 	f.StringVar(&j.site, "site", "", "site of the node")
-	f.StringVar(&j.hall, "hall", "", "hall of the site")
-	f.StringVar(&j.rack, "rack", "", "rack of the hall")
+	f.StringVar(&j.hall, "hall", "", "hall (room) in which this node stands")
+	f.StringVar(&j.rack, "rack", "", "rack in which this node stands")
 	return cmd
 }
 

@@ -29,7 +29,7 @@ func clusterMoveCommand(a *command.App) *cobra.Command {
 		Args:    command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if servers == "" {
-				return cli.Usagef("%s: --servers is missing", cmd.CommandPath()).Hint("list all servers, as they are reached now")
+				return cli.Usagef("%s: --servers is missing", cmd.CommandPath()).Hint("list the current addresses of all servers")
 			}
 			all, err := parseServers(servers)
 			if err != nil {

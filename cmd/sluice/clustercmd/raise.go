@@ -19,20 +19,21 @@ func clusterRaiseCommand(a *command.App) *cobra.Command {
 	var yes, without bool
 	cmd := &cobra.Command{
 		Use:   "raise",
-		Short: "End an upgrade: enable the new version's features, with no way back to the old version",
-		Long: "End an upgrade, and enable the features of the new version. Before this command,\n" +
-			"servers can return to the old version one by one. Afterwards the only way back is\n" +
-			"to restore a backup.\n\n" +
-			"The command is refused while a server is older or unreachable. It is also refused\n" +
-			"while the newest backup lacks the last change to policy, tokens, secrets, servers\n" +
-			"or books. There is no hurry: all older features work without it.",
+		Short: "Finalise the upgrade: enable the new version's features; you cannot roll back afterwards",
+		Long: "Finalise the upgrade, and enable the features of the new version. Before this\n" +
+			"command, servers can return to the old version one by one. Afterwards the only\n" +
+			"way back is to restore a backup.\n\n" +
+			"The command is refused while a server is older or unreachable. It is also\n" +
+			"refused while the newest backup lacks the last change to policy, tokens,\n" +
+			"secrets, servers or books. There is no hurry: all older features work without\n" +
+			"it.",
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			m, err := a.Members(cmd.Context())
 			if err != nil {
 				return err
 			}
-			c, err := a.ConfirmAndConnect(cmd.Context(), yes || m.GetCommandsReady() <= m.GetCommands(), fmt.Sprintf("Use commands of version %d? The program before cannot come back then.", m.GetCommandsReady()))
+			c, err := a.ConfirmAndConnect(cmd.Context(), yes || m.GetCommandsReady() <= m.GetCommands(), fmt.Sprintf("Finalise the upgrade to cluster version %d? You cannot roll back afterwards.", m.GetCommandsReady()))
 			if err != nil {
 				return err
 			}
@@ -49,13 +50,13 @@ func clusterRaiseCommand(a *command.App) *cobra.Command {
 				}
 				fmt.Fprintf(a.Out, "the cluster uses version %d of the commands, after %d\n", r.GetTo(), r.GetFrom())
 				if r.GetBackupMs() > 0 {
-					fmt.Fprintf(a.Out, "the way back is the backup of %s, restored with the program before\n", a.Time(r.GetBackupMs()))
+					fmt.Fprintf(a.Out, "to roll back, restore the backup of %s with the previous version\n", a.Time(r.GetBackupMs()))
 				}
 			})
 		},
 	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
-	cmd.Flags().BoolVar(&without, "without-backup", false, "raise even without an up-to-date backup")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
+	cmd.Flags().BoolVar(&without, "without-backup", false, "finalise the upgrade even without an up-to-date backup")
 	return cmd
 }
 

@@ -29,9 +29,9 @@ func clusterRecoverCommand(a *command.App) *cobra.Command {
 		Use:   "recover",
 		Short: "Rebuild the cluster from the disk of this stopped server",
 		Long: "Rebuild the cluster from the disk of this stopped server, when most servers are\n" +
-			"gone for good. Jobs, policy, accounts, tokens and history are kept. The former log\n" +
-			"stays below the data directory. The cluster's own etcd is recreated. The command\n" +
-			"starts nothing.\n\n" +
+			"gone permanently. Jobs, policy, books, tokens and history are kept. The former\n" +
+			"log stays below the data directory. The cluster's own etcd is recreated. The\n" +
+			"command starts nothing.\n\n" +
 			"The cluster starts frozen, with this server alone. Running jobs are stopped and\n" +
 			"queued again. A former server that comes back ends when it meets this one.",
 		Args: command.Arguments(),
@@ -50,8 +50,8 @@ func clusterRecoverCommand(a *command.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&disk.Dir, "data-dir", "", "data directory of the stopped server; default from this machine's settings")
-	f.StringVar(&disk.CADir, "ca-dir", "", "directory of the cluster's authority; default the stopped server's")
+	f.StringVar(&disk.Dir, "data-dir", "", "data directory of the stopped server; default: from this machine's settings")
+	f.StringVar(&disk.CADir, "ca-dir", "", "directory of the cluster's certificate authority; default: the stopped server's")
 	f.BoolVar(&force, "force", false, "recover even if enough other servers seem to run")
 	return cmd
 }
@@ -73,7 +73,7 @@ func finishRestore(a *command.App, restore scheduler.Restore, result scheduler.R
 	ca, caErr := identity.LoadCA(caDir)
 	next := "sluice server --id " + restore.ID + " --data-dir " + restore.Dir + "   (with its addresses and without --join; the server fills an empty etcd)"
 	if caErr != nil {
-		next = "sluice server --id " + restore.ID + " --data-dir " + restore.Dir + " --bootstrap   (makes a new authority: enrol every node again; or copy the old one to " + caDir + ")"
+		next = "sluice server --id " + restore.ID + " --data-dir " + restore.Dir + " --bootstrap   (makes a new certificate authority: enrol every node again; or copy the old one to " + caDir + ")"
 	} else if installed {
 		units, err := machine.MakeSoleServer(in, time.Now())
 		if err != nil {
@@ -89,7 +89,7 @@ func finishRestore(a *command.App, restore scheduler.Restore, result scheduler.R
 	return output.ShowOne(&a.Printer, m, (*sluicev1.SnapshotRestored).GetDirectory, func(m *sluicev1.SnapshotRestored) {
 		printSummary(m)
 		if !m.GetHistory() {
-			fmt.Fprintln(a.Out, "the history did not come with it: sluice ledger verify cannot prove the accounts")
+			fmt.Fprintln(a.Out, "the history was not restored, so sluice ledger verify cannot check the books")
 		}
 		if n := len(result.LackCode); n > 0 {
 			fmt.Fprintf(a.Out, "the backup lacks the code of %s, such as job %s: their owners must run them again\n", display.Count(int64(n), "open job"), result.LackCode[0])
@@ -98,7 +98,7 @@ func finishRestore(a *command.App, restore scheduler.Restore, result scheduler.R
 			fmt.Fprintf(a.Out, "revoked since, and still so: %s\n", cli.Clean(strings.Join(m.GetRevoked(), ", ")))
 		}
 		if caErr == nil && !ca.HoldsKey() {
-			fmt.Fprintf(a.Out, "this server lacks the authority's key: put a copy of ca.key into %s, or all certificates end within a week\n", caDir)
+			fmt.Fprintf(a.Out, "this server lacks the certificate authority's key: put a copy of ca.key into %s, or all certificates end within a week\n", caDir)
 		}
 		fmt.Fprintf(a.Out, "an admin's token is in %s\nnext: %s\nthen: sluice cluster thaw, when the nodes are back\n", token, next)
 	})

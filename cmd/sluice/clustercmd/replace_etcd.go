@@ -16,7 +16,7 @@ func clusterReplaceEtcdCommand(a *command.App) *cobra.Command {
 	var first bool
 	cmd := &cobra.Command{
 		Use:   "replace-etcd",
-		Short: "Replace this server's member of a separate etcd with an empty one",
+		Short: "Replace this server's etcd member with an empty one, if etcd runs separately",
 		Long: "Replace this server's member of a separate etcd that Sluice has set up.\n" +
 			"Use it when that member has lost its data or is missing. The new member gets its\n" +
 			"data from the others. The former data stays on the disk. The command starts\n" +
@@ -45,7 +45,7 @@ func clusterReplaceEtcdCommand(a *command.App) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&servers, "servers", "", "the cluster's servers; default those that this server's settings name")
-	cmd.Flags().BoolVar(&first, "first", false, "begin a new etcd here, because most members are lost")
+	cmd.Flags().StringVar(&servers, "servers", "", "the cluster's servers; default: those that this server's settings name")
+	cmd.Flags().BoolVar(&first, "first", false, "start a new etcd cluster here; use it when most members are lost")
 	return cmd
 }

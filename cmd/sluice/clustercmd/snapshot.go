@@ -25,7 +25,7 @@ import (
 )
 
 func snapshotCommand(a *command.App) *cobra.Command {
-	return command.Noun("snapshot", "Save, list, look into and restore backups of the cluster's state", snapshotSaveCommand(a), snapshotListCommand(a), snapshotInspectCommand(a), snapshotRestoreCommand(a))
+	return command.Noun("snapshot", "Save, list, inspect and restore backups of the cluster's state", snapshotSaveCommand(a), snapshotListCommand(a), snapshotInspectCommand(a), snapshotRestoreCommand(a))
 }
 
 func snapshotSaveCommand(a *command.App) *cobra.Command {
@@ -33,13 +33,13 @@ func snapshotSaveCommand(a *command.App) *cobra.Command {
 	disk := scheduler.Disk{Version: release.Version()}
 	cmd := &cobra.Command{
 		Use:   "save FILE",
-		Short: "Save a backup of everything that the leader has acknowledged",
+		Short: "Save a backup of the cluster's state and history",
 		Long: "Save everything that the leader has acknowledged. The file contains no readable\n" +
 			"secret, but it has every job and the code of open jobs. Also keep a copy of the\n" +
-			"authority, which is a server's ca directory. Without it, every node must enrol\n" +
-			"again after a restore.\n\n" +
+			"certificate authority, which is a server's ca directory. Without it, every node\n" +
+			"must enrol again after a restore.\n\n" +
 			"The file includes the history, so a restored cluster can show and prove its\n" +
-			"earlier accounts and changes. --history=false makes a smaller file without it.\n\n" +
+			"earlier books and changes. --history=false makes a smaller file without it.\n\n" +
 			"If no server leads, the file contains the state of the answering server.\n" +
 			"--data-dir reads the directory of a stopped server instead.",
 		Args: command.Arguments("FILE"),
@@ -58,7 +58,7 @@ func snapshotSaveCommand(a *command.App) *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&withHistory, "history", true, "include the whole history")
 	cmd.Flags().StringVar(&disk.Dir, "data-dir", "", "read this directory of a stopped server instead; always includes the history")
-	cmd.Flags().StringVar(&disk.CADir, "ca-dir", "", "directory of that server's authority; default <data-dir>/ca")
+	cmd.Flags().StringVar(&disk.CADir, "ca-dir", "", "directory of that server's certificate authority; default: <data-dir>/ca")
 	return cmd
 }
 
@@ -104,7 +104,7 @@ func snapshotInspectCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "inspect FILE",
 		Short: "Check a backup and show its contents; needs no server",
-		Long:  "Check a backup and show its contents. No server needs to run.\n\nFILE may be a place, for the newest backup there.\n" + placeHelp,
+		Long:  "Check a backup and show its contents. No server needs to run.\n\nIf FILE is a folder or bucket, the command reads its newest backup.\n" + placeHelp,
 		Args:  command.Arguments("FILE"),
 		RunE:  func(cmd *cobra.Command, args []string) error { return inspectSnapshot(cmd.Context(), a, args[0]) },
 	}
@@ -140,7 +140,7 @@ func showSnapshot(a *command.App, f *backup.File, file string) error {
 		}
 		l.Add("history", "up to entry %d, %s; %s", m.GetHistoryIndex(), m.GetHistoryHash(), within)
 		if n := len(f.Archived); n > 0 {
-			l.Add("archive", "%s of older history in the place of backups; a restored cluster needs that place for its books and audit", display.Count(int64(n), "file"))
+			l.Add("archive", "%s of older history in the backup location; a restored cluster needs that place for its books and audit", display.Count(int64(n), "file"))
 		}
 		l.Add("fleet", "%s, %s", display.Count(m.GetNodes(), "node"), display.Count(m.GetDevices(), "device"))
 		l.Add("jobs", "%s", describeJobCounts(m.GetJobs()))

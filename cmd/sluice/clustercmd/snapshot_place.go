@@ -21,7 +21,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-const placeHelp = "A place is a folder or a bucket, written as for --backup-to. A bucket's key comes\n" +
+const placeHelp = "Write a folder or a bucket as for --backup-to. A bucket's key comes\n" +
 	"from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
 
 func snapshotListCommand(a *command.App) *cobra.Command {
@@ -29,7 +29,7 @@ func snapshotListCommand(a *command.App) *cobra.Command {
 		Use:     "list PLACE",
 		Aliases: []string{"ls"},
 		Short:   "List the scheduled backups in a folder or bucket; needs no server",
-		Long:    "List the scheduled backups in a place, the oldest first. No server needs to run.\n\n" + placeHelp,
+		Long:    "List the scheduled backups in a folder or bucket, the oldest first. No server needs to run.\n\n" + placeHelp,
 		Args:    command.Arguments("PLACE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			names, err := listBackups(cmd.Context(), a, args[0])

@@ -33,13 +33,14 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 	var o restoreRequest
 	cmd := &cobra.Command{
 		Use:   "restore FILE --servers HOST,HOST... | --data-dir DIR",
-		Short: "Restore a backup as a lone server that begins a new cluster",
+		Short: "Restore a backup as the first server of a new cluster",
 		Long: "Restore a backup as a lone server. No server needs to run. The next start begins\n" +
-			"a new cluster of one, and other servers then join with empty directories. The old\n" +
-			"servers must never run again.\n\n" +
-			"FILE may be a place, for the newest backup of the authority's cluster there.\n" + placeHelp + "\n\n" +
+			"a new cluster of one, and other servers then join with empty directories. The\n" +
+			"old servers must never run again.\n\n" +
+			"If FILE is a folder or bucket, the command restores this cluster's newest backup\n" +
+			"there.\n" + placeHelp + "\n\n" +
 			"--servers sets up a blank machine as the first server of that list, and copies\n" +
-			"the authority from --ca-dir. See docs/admin/restore-from-backup.md.\n\n" +
+			"the certificate authority from --ca-dir. See docs/admin/restore-from-backup.md.\n\n" +
 			"--data-dir only makes that directory. Put the old cluster's ca directory into it\n" +
 			"first, or every node must enrol again. If DIR belongs to this machine's server,\n" +
 			"that server's settings give the name and address, and the cluster's own etcd is\n" +
@@ -56,7 +57,7 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 			case o.servers != "":
 				return o.onBlankMachine(cmd, a, args[0])
 			case o.newAuthority:
-				return cli.Usagef("--new-authority needs --servers").Hint("after a restore with --data-dir, the server's --bootstrap makes one")
+				return cli.Usagef("--new-authority needs --servers").Hint("after a restore with --data-dir, the server's --bootstrap creates a certificate authority")
 			case o.Dir == "":
 				return cli.Usagef("%s: --data-dir is missing", cmd.CommandPath()).Hint("on a blank machine, give --servers instead: docs/admin/restore-from-backup.md")
 			}
@@ -65,12 +66,12 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.servers, "servers", "", "set up this blank machine as the first of these servers")
-	f.BoolVar(&o.newAuthority, "new-authority", false, "with --servers: the ca directory is lost; secrets are lost too, and every node must enrol again")
+	f.BoolVar(&o.newAuthority, "new-authority", false, "with --servers: create a new certificate authority, if the ca directory is lost; all secrets are lost, and every node must enrol again")
 	f.StringVar(&o.ID, "id", "s1", "name of the server")
 	f.StringVar(&o.Dir, "data-dir", "", "data directory to create; it may contain only ca")
-	f.StringVar(&o.CADir, "ca-dir", "", "directory of the cluster's authority; default <data-dir>/ca")
-	f.StringVar(&o.Raft, "raft", "127.0.0.1:7071", "address by which other servers will reach its Raft")
-	f.StringSliceVar(&o.Etcd.Endpoints, "etcd-endpoints", nil, "etcd that the server will use; default the embedded one")
+	f.StringVar(&o.CADir, "ca-dir", "", "directory of the cluster's certificate authority; default: <data-dir>/ca")
+	f.StringVar(&o.Raft, "raft", "127.0.0.1:7071", "address for Raft traffic from the other servers")
+	f.StringSliceVar(&o.Etcd.Endpoints, "etcd-endpoints", nil, "etcd that the server will use; default: the embedded one")
 	f.StringVar(&o.Etcd.CACert, "etcd-cacert", "", "CA certificate of etcd")
 	f.StringVar(&o.Etcd.Cert, "etcd-cert", "", "client certificate for etcd")
 	f.StringVar(&o.Etcd.Key, "etcd-key", "", "key of the client certificate for etcd")
@@ -111,7 +112,7 @@ func (o restoreRequest) intoDirectory(cmd *cobra.Command, a *command.App, addres
 func (o restoreRequest) onBlankMachine(cmd *cobra.Command, a *command.App, address string) error {
 	for _, name := range []string{"id", "raft", "data-dir"} {
 		if cmd.Flags().Changed(name) {
-			return cli.Usagef("--%s does not go with --servers", name).Hint("the first of the list gives the name and address, and SLUICE_DATA_DIR in %s another directory", setup.ServerSettings)
+			return cli.Usagef("--%s cannot be combined with --servers", name).Hint("the first entry of --servers sets the name and address; to change the directory, set SLUICE_DATA_DIR in %s", setup.ServerSettings)
 		}
 	}
 	if o.newAuthority == (o.CADir != "") {
@@ -134,7 +135,7 @@ func (o restoreRequest) onBlankMachine(cmd *cobra.Command, a *command.App, addre
 			return err
 		}
 		if id == "" {
-			return workload.Errorf(workload.NotFound, "%s holds no authority", o.CADir).Hint("--ca-dir names the directory with ca.pem and ca.key")
+			return workload.Errorf(workload.NotFound, "%s holds no certificate authority", o.CADir).Hint("--ca-dir names the directory with ca.pem and ca.key")
 		}
 	}
 	return withBackup(cmd.Context(), a, address, id, func(f *backup.File, address string) error {

@@ -44,8 +44,8 @@ func (a *App) AddRemoteFlags(cmd *cobra.Command) {
 	f.StringVar(&a.Remote.Addr, "addr", "", "servers, host:port[,host:port...]; tried in turn (SLUICE_ADDR)")
 	f.StringVar(&a.Remote.CACert, "cacert", "", "file with the servers' CA (SLUICE_CACERT)")
 	f.StringVar(&a.Remote.TokenFile, "token-file", "", "file with the token (SLUICE_TOKEN_FILE)")
-	f.StringVar(&a.Remote.Context, "context", "", "context of the configuration file (SLUICE_CONTEXT)")
-	f.DurationVar(&a.Remote.Timeout, "timeout", cli.DefaultTimeout, "longest wait for one answer")
+	f.StringVar(&a.Remote.Context, "context", "", "named cluster connection to use from config.yaml (SLUICE_CONTEXT)")
+	f.DurationVar(&a.Remote.Timeout, "timeout", cli.DefaultTimeout, "how long to wait for each answer from a server")
 }
 
 // Connect returns the client that all calls of a command share. Finish closes it.

@@ -42,7 +42,7 @@ func FlagsFromEnvironment(a *App, cmd *cobra.Command) error {
 
 // EnvironmentHelp is appended to the help text of the commands that call FlagsFromEnvironment.
 const EnvironmentHelp = "\n\nEvery flag can also be given in the environment, --data-dir as SLUICE_DATA_DIR and\n" +
-	"so on; the command line goes before it."
+	"so on; the command line takes precedence."
 
 // SurviveHangup keeps SIGHUP from ending a daemon, as logrotate and closing terminals send it. The
 // signal is caught instead of ignored, because workloads would inherit an ignored one.

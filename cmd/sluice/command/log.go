@@ -15,8 +15,8 @@ type LogFlags struct{ level, format string }
 
 // Add registers --log-level and --log-format.
 func (l *LogFlags) Add(f *pflag.FlagSet) {
-	f.StringVar(&l.level, "log-level", "info", "debug, info, warn or error")
-	f.StringVar(&l.format, "log-format", "text", "text: key=value lines; json: an object a line")
+	f.StringVar(&l.level, "log-level", "info", "log level: debug, info, warn or error")
+	f.StringVar(&l.format, "log-format", "text", "log format: text (key=value lines) or json (one object per line)")
 }
 
 // Logger returns a logger that writes to w as the flags say.

@@ -12,7 +12,7 @@ func (o *SingleValue) String() string { return string(*o) }
 // Set stores the first value and refuses any other.
 func (o *SingleValue) Set(s string) error {
 	if *o != "" {
-		return fmt.Errorf("%q was given before, and one is taken at a time", string(*o))
+		return fmt.Errorf("%q was given before, and this flag takes only one value", string(*o))
 	}
 	*o = SingleValue(s)
 	return nil

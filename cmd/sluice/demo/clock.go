@@ -39,7 +39,7 @@ func (d *cluster) marketStartTime() (workload.Instant, error) {
 	}
 	var at workload.Instant
 	if _, err := fmt.Sscan(string(data), &at); err != nil {
-		return 0, workload.Errorf(workload.Invalid, "%s does not contain an instant", d.clockFile()).Hint("remove it to start the market clock at the present")
+		return 0, workload.Errorf(workload.Invalid, "%s does not contain a valid timestamp", d.clockFile()).Hint("remove it to start the market clock at the present")
 	}
 	return max(at, d.marketMorning), nil
 }

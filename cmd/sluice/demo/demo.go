@@ -86,22 +86,22 @@ func Command(a *command.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.dir, "data-dir", "", "keep data here; default a temporary directory that goes at the end")
+	f.StringVar(&o.dir, "data-dir", "", "keep data here; default: a temporary directory that is deleted on exit")
 	f.StringVar(&o.http, "http", "127.0.0.1:7080", "address of the dashboard and REST; port 0 takes a free one")
 	f.StringVar(&o.grpc, "grpc", "127.0.0.1:7070", "address for the command line and agents; port 0 takes a free one")
-	f.IntVar(&o.nodes, "nodes", 4, "simulated GPU nodes")
-	f.IntVar(&o.gpus, "gpus-per-node", 4, "simulated GPUs on each")
+	f.IntVar(&o.nodes, "nodes", 4, "number of simulated GPU nodes")
+	f.IntVar(&o.gpus, "gpus-per-node", 4, "number of simulated GPUs on each node")
 	f.IntVar(&o.asics, "asics", 0, "simulated ASICs, on a node of their own; default 4 unless --nodes is given")
 	f.StringVar(&o.ready, "ready-file", "", "write JSON with addresses and environment here once ready")
 	f.BoolVar(&o.noSim, "no-sim", false, "no simulated devices")
-	f.BoolVar(&o.noJobs, "no-jobs", false, "a plain cluster without jobs")
+	f.BoolVar(&o.noJobs, "no-jobs", false, "start a plain cluster without example jobs")
 	f.StringVar(&o.hashprice, "hashprice", "", "recorded BTC hashprice series, CSV or JSON, as FILE or FILE:COLUMN; in USD/TH/day unless it says its unit")
 	f.StringVar(&o.power, "power", "", "recorded power price series, CSV or JSON; in USD/MWh unless it says its unit")
 	f.StringVar(&o.region, "region", "", "column of --power, or a part of its name")
 	f.StringVar(&o.fx, "fx", "", "exchange rate: USD for one unit of a recorded series' currency, such as 1.08")
-	f.Int64Var(&o.speed, "speed", defaultSpeed, "market clock: how many times as fast as real time")
-	f.StringSliceVar(&o.origins, "origins", nil, "origins whose pages may call REST with a token, such as http://localhost:5173; * for all")
-	f.StringVar(&o.level, "log-level", "warn", "debug, info, warn or error")
+	f.Int64Var(&o.speed, "speed", defaultSpeed, "speed of the simulated market clock, as a multiple of real time; gives a plain cluster without past books")
+	f.StringSliceVar(&o.origins, "origins", nil, "web origins that may call the REST API with a token (CORS), such as http://localhost:5173; * for all")
+	f.StringVar(&o.level, "log-level", "warn", "log level: debug, info, warn or error")
 	return cmd
 }
 
@@ -501,7 +501,7 @@ func (d *cluster) printBanner(took time.Duration, url string, env map[string]str
 	}
 	fmt.Fprintf(out, "\n  sluice gpu list\n  sluice example train | sluice job submit -\n  sluice explain gpu %s\n\n", fl.exampleDevice)
 	if d.story != nil {
-		fmt.Fprint(out, "What happens in the simulated hall, by the market's clock:\n\n")
+		fmt.Fprintf(out, "What happens in the simulated hall, by the market's clock (%s):\n\n", d.server.View().Policy.Zone())
 	}
 }
 
@@ -516,7 +516,7 @@ func describeBooks(b *ledger.Book, currency string) string {
 	if without := net - gain; without > 0 {
 		share = fmt.Sprintf(" (%+.0f %%)", 100*float64(gain)/float64(without))
 	}
-	return fmt.Sprintf("  books   %d simulated days: net %s %s\n  gain    %s %s%s against the same hall without Sluice\n",
+	return fmt.Sprintf("  books   %d simulated days: net %s %s\n  gain    %s %s%s against the baseline without Sluice\n",
 		millis/int64(day), workload.Decimal(int64(net), 0), currency, workload.Decimal(int64(gain), 0), currency, share)
 }
 

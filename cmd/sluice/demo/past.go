@@ -88,7 +88,7 @@ func (s script) pastService(from workload.Instant) (*replay.Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	service := &replay.Service{Spec: spec}
+	service := &replay.Service{Spec: spec, YAML: chatDocument}
 	for midnight := from - from%day; midnight < s.opening; midnight += day {
 		for _, step := range dailyLoad {
 			service.Demand = append(service.Demand, replay.Demand{At: midnight.Add(step.at), Load: step.requests})

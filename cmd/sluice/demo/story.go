@@ -47,11 +47,11 @@ func (d *cluster) chooseHall(now workload.Instant) error {
 		return err
 	}
 	if d.o.fleetFlag != "" {
-		return cli.Usagef("--%s cannot change the story's hall, which %s holds", d.o.fleetFlag, d.dir).Hint("leave the flag out, or name another --data-dir")
+		return cli.Usagef("--%s cannot change the demo fleet that is stored in %s", d.o.fleetFlag, d.dir).Hint("leave the flag out, or name another --data-dir")
 	}
 	d.story = &script{}
 	if _, err := fmt.Sscan(string(data), &d.story.opening); err != nil {
-		return workload.Errorf(workload.Invalid, "%s does not contain an instant", d.storyFile()).Hint("name another --data-dir")
+		return workload.Errorf(workload.Invalid, "%s does not contain a valid timestamp", d.storyFile()).Hint("name another --data-dir")
 	}
 	return nil
 }
@@ -101,12 +101,16 @@ func (d *cluster) runStory(ctx context.Context) error {
 			d.submitArrivals(ctx, from, now)
 			from = now
 		}
-		for _, line := range d.narrator.news(d.server.View(), open.Load()) {
-			fmt.Fprintln(d.a.Out, formatLine(now.Time().Local(), line))
+		v := d.server.View()
+		for _, line := range d.narrator.news(v, open.Load()) {
+			fmt.Fprintln(d.a.Out, formatLine(siteTime(v.Policy, now), line))
 		}
 	}
 	return nil
 }
+
+// siteTime returns an instant in the site's time zone, which the dashboard uses too.
+func siteTime(policy *config.Set, at workload.Instant) time.Time { return at.Time().In(policy.Zone()) }
 
 // submitArrivals submits the script's jobs of a span. A job that the cluster refuses does not end the demo,
 // because a person may have changed the policy.

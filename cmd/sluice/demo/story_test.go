@@ -103,6 +103,9 @@ func TestPastMakesWholeBooks(t *testing.T) {
 	if got := len(s.Targets["ai-share"].Days); got != days {
 		t.Errorf("the target has %d past days, want %d", got, days)
 	}
+	if got := s.Services[chat].YAML; got != chatDocument {
+		t.Errorf("the service has the document %q, want %q", got, chatDocument)
+	}
 	weak, healthy := s.Devices.At("a01/3"), s.Devices.At("a01/0")
 	if weak.Health != workload.Degraded || weak.Work.Hash == 0 || weak.Work.Hash >= healthy.Work.Hash {
 		t.Errorf("a01/3 is %s and is booked at %d, want it degraded and below %d", weak.Health, weak.Work.Hash, healthy.Work.Hash)
@@ -193,5 +196,12 @@ func TestKeptDirectoryStaysWhatItIs(t *testing.T) {
 		if story != c.story || (err != nil) != c.refused {
 			t.Errorf("%s: story %+v and error %v, want story %t and refused %t", c.name, d.story, err, c.story, c.refused)
 		}
+	}
+}
+
+func TestStoryIsToldInTheSitesZone(t *testing.T) {
+	at := siteTime(pastOf(t, winter, 1).Policy, workload.InstantOf(winter))
+	if got, want := at.Format("15:04 MST"), "11:00 CET"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -28,9 +28,9 @@ import (
 func Command(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Check this machine and the cluster, one line a check, with the next step",
-		Long: "Check this machine and the cluster, one line a check, with the next step.\n" +
-			"Root on a server or a node needs no token: the machine shows its certificate. Anywhere\n" +
+		Short: "Check this machine and the cluster, and suggest a fix for each problem",
+		Long: "Check this machine and the cluster, and suggest a fix for each problem. Root on\n" +
+			"a server or a node needs no token: the machine shows its certificate. Anywhere\n" +
 			"else, the servers' own checks need an admin's token.\n\n" +
 			"Exits 0 when nothing fails (warnings do not count), else 1.",
 		Args: command.Arguments(),

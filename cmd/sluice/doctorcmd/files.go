@@ -106,7 +106,7 @@ func checkServerFiles(c doctor.Checkup, settingsFile, accountName string) {
 		return // This machine has no packaged server.
 	}
 	if err != nil {
-		c.Warn("settings", "run it as root", "cannot be looked at: %s", err)
+		c.Warn("settings", "run it as root", "cannot be read: %s", err)
 		return
 	}
 	defer f.Close()
@@ -133,13 +133,13 @@ func checkServerFiles(c doctor.Checkup, settingsFile, accountName string) {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			bad++
-			c.Fail("settings", "put it there, or correct "+settingsFile, "%s names %s, which is not there", key, value)
+			c.Fail("settings", "create the file, or correct "+settingsFile, "%s names %s, which is not there", key, value)
 		case err != nil:
 			bad++
 			c.Warn("settings", "run it as root", "%s: %s", key, err)
 		case at != "":
 			bad++
-			c.Fail("settings", suggestAccessFix(at, filepath.Clean(value), accountName, write), "the account %s cannot %s %s, which %s names, because of the rights of %s", accountName, word, value, key, at)
+			c.Fail("settings", suggestAccessFix(at, filepath.Clean(value), accountName, write), "the account %s cannot %s %s, which %s names, because of the permissions of %s", accountName, word, value, key, at)
 		}
 	}
 	if err := lines.Err(); err != nil {

@@ -49,8 +49,8 @@ func TestDoctorNamesFilesThatTheAccountCannotUse(t *testing.T) {
 	for _, k := range []struct{ settings, verdict, text, next string }{
 		{"SLUICE_ETCD_CACERT=" + open, "ok", "the account nobody can use the 1 file", ""},
 		{"SLUICE_ETCD_KEY=" + shut, "fail", "cannot read " + shut, "install -o nobody -m 400 " + shut},
-		{"SLUICE_ETCD_CACERT=\"" + below + "\"", "fail", "because of the rights of " + filepath.Dir(below), "install -o nobody -m 400 " + below},
-		{"SLUICE_ETCD_CERT=" + dir + "/gone", "fail", "which is not there", "put it there"},
+		{"SLUICE_ETCD_CACERT=\"" + below + "\"", "fail", "because of the permissions of " + filepath.Dir(below), "install -o nobody -m 400 " + below},
+		{"SLUICE_ETCD_CERT=" + dir + "/gone", "fail", "which is not there", "create the file"},
 		{"SLUICE_DATA_DIR=" + filepath.Dir(open), "fail", "cannot write", "name a folder"},
 		{"# SLUICE_ETCD_KEY=" + shut + "\nSLUICE_GRPC=0.0.0.0:7070", "", "", ""},
 	} {

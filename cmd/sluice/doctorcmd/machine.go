@@ -131,7 +131,7 @@ func checkHandshake(ctx context.Context, conf *tls.Config, addr string, timeout 
 	}
 	next := "check that it runs, and that this machine reaches it"
 	if bad, ok := errors.AsType[x509.CertificateInvalidError](err); ok && bad.Reason == x509.Expired {
-		next = "compare this machine's clock with that server's, and make NTP work"
+		next = "compare this machine's clock with that server's, and fix NTP"
 	}
 	return &sluicev1.Finding{Check: "server " + addr, Verdict: "fail", Text: display.FirstLine(err.Error()), Next: next}
 }
@@ -146,7 +146,7 @@ func requestCheckup(ctx context.Context, conf *tls.Config, addr string, timeout 
 	defer cancel()
 	answer, err := sluicev1.NewPeerClient(conn).Examine(ctx, &sluicev1.ExamineRequest{})
 	if status.Code(err) == codes.Unimplemented {
-		return nil, workload.Errorf(workload.Unavailable, "the server at %s is too old to answer a machine", addr).Hint("show an admin's token: SLUICE_TOKEN")
+		return nil, workload.Errorf(workload.Unavailable, "the server at %s is too old to accept a machine's certificate for these checks", addr).Hint("set SLUICE_TOKEN to an admin's token")
 	}
 	return answer, wire.FromStatus(err)
 }

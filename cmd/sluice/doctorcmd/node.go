@@ -24,10 +24,10 @@ func checkNodeCertificate(c doctor.Checkup, dir string, now time.Time) {
 	}
 	switch left := cred.Leaf().NotAfter.Sub(now); {
 	case left <= 0:
-		c.Fail("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent; if it was shut out: sluice token node "+name, "that of %s ran out %s ago", name, display.Duration(-left.Milliseconds()))
+		c.Fail("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent; if it was shut out: sluice token node "+name, "the certificate of %s expired %s ago", name, display.Duration(-left.Milliseconds()))
 	case left < doctor.CertificateWarn:
 		c.Warn("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent", "that of %s ends in %s", name, display.Duration(left.Milliseconds()))
 	default:
-		c.OK("certificate", "that of %s is good for %s", name, display.Duration(left.Milliseconds()))
+		c.OK("certificate", "the certificate of %s is valid for %s", name, display.Duration(left.Milliseconds()))
 	}
 }

@@ -39,7 +39,7 @@ func feedCheckCommand(a *command.App) *cobra.Command {
 	var minValue, maxValue string
 	cmd := &cobra.Command{
 		Use:   "check FILE|NAME",
-		Short: "Show how the servers read a file or a Feed",
+		Short: "Show how Sluice reads a price file or a Feed",
 		Long: "Show a series as the servers read it: its zone, unit, currency, span, gaps, and\n" +
 			"first and last values. -o json prints all values.\n\n" +
 			"A FILE is read locally, without a server. If a fact is missing, the error names\n" +
@@ -63,12 +63,12 @@ func feedCheckCommand(a *command.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&options.Column, "column", "", "the column with the values, or a part of its name")
-	f.StringArrayVar(&where, "where", nil, "COLUMN=VALUE: the rows that count; may be given again")
-	f.StringVar(&options.Zone, "zone", "", "the zone of times that name none, such as Europe/Berlin")
+	f.StringArrayVar(&where, "where", nil, "COLUMN=VALUE: read only the matching rows; may be repeated")
+	f.StringVar(&options.Zone, "zone", "", "time zone for timestamps without one, such as Europe/Berlin")
 	f.StringVar(&options.Unit, "unit", "", "unit of the values, such as EUR/MWh")
-	f.StringVar(&options.Times, "times", "", "start|end: whether times begin or end their interval")
-	f.StringVar(&options.Hours, "hours", "", "clock|counted: how hours are numbered when the clocks change")
-	f.StringVar(&options.Dates, "dates", "", "day-first|month-first: the order in 01/02/2026")
+	f.StringVar(&options.Times, "times", "", "start|end: whether a timestamp marks the start or the end of its interval")
+	f.StringVar(&options.Hours, "hours", "", "clock|counted: how hours are numbered when daylight saving time starts or ends")
+	f.StringVar(&options.Dates, "dates", "", "day-first|month-first: how to read a date such as 01/02/2026")
 	f.StringVar(&options.Decimal, "decimal", "", "comma|point: the decimal mark")
 	f.StringVar(&minValue, "min", "", "the lowest plausible value")
 	f.StringVar(&maxValue, "max", "", "the highest plausible value")
@@ -103,7 +103,7 @@ func readFeed(ctx context.Context, a *command.App, flags *pflag.FlagSet, name st
 	}
 	for _, flag := range []string{"column", "where", "zone", "unit", "times", "hours", "dates", "decimal", "min", "max"} {
 		if flags.Changed(flag) {
-			return tabular.Series{}, cli.Usagef("--%s is for files, and there is no file %s", flag, name).Hint("a Feed says it in its document: sluice policy get Feed/%s", name)
+			return tabular.Series{}, cli.Usagef("--%s is for files, and there is no file %s", flag, name).Hint("for a Feed, set the option in its document: sluice policy get Feed/%s", name)
 		}
 	}
 	c, err := a.Connect()

@@ -51,8 +51,8 @@ func gpuRebootCommand(a *command.App) *cobra.Command {
 			return actOnDevices(cmd.Context(), a, &g, &sluicev1.TendDevicesRequest{Action: "reboot", Because: because}, yes)
 		},
 	}
-	cmd.Flags().StringVar(&because, "because", "", "why, for the record")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().StringVar(&because, "because", "", "reason to record in the audit log")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	g.addFlags(cmd)
 	return cmd
 }
@@ -92,7 +92,7 @@ func actOnDevices(ctx context.Context, a *command.App, g *deviceSelector, req *s
 		return err
 	}
 	if failed > 0 {
-		return workload.Errorf(workload.Unavailable, "%d of %d devices did not do it", failed, len(m.GetDevices()))
+		return workload.Errorf(workload.Unavailable, "%d of %d devices did not carry out the command", failed, len(m.GetDevices()))
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func gpuForgetCommand(a *command.App) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&req.Because, "because", "", "reason, for the record")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().StringVar(&req.Because, "because", "", "reason to record in the audit log")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	return cmd
 }

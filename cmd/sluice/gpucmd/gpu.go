@@ -30,7 +30,7 @@ func Command(a *command.App) *cobra.Command {
 	ls := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
-		Short:   "List devices with their use, income, draw and reason",
+		Short:   "List devices with their use, its reason, their power and their net",
 		Args:    command.Arguments(),
 		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			var currency string

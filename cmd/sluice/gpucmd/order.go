@@ -21,7 +21,7 @@ func manualControlCommands(a *command.App) []*cobra.Command {
 		gpuOverrideCommand(a, "park", "use: "+string(config.OverridePark), "Park devices, even if they would earn money"),
 		gpuOverrideCommand(a, "mine", "use: "+string(config.OverrideMine), "Keep jobs off devices: they mine, or park if mining does not pay"),
 		gpuOverrideCommand(a, "train", "use: "+string(config.OverrideTrain), "Keep mining off devices: they run jobs, or park until one fits"),
-		gpuOverrideCommand(a, "pin", "freeze: true", "Keep devices at their present use; nothing follows a job that ends"),
+		gpuOverrideCommand(a, "pin", "freeze: true", "Pin devices to their current use; no new work starts when a job ends"),
 		gpuResumeCommand(a), gpuLocateCommand(a), gpuRebootCommand(a),
 	}
 }
@@ -36,9 +36,10 @@ func gpuOverrideCommand(a *command.App, verb, rule, summary string) *cobra.Comma
 		Use:   verb + " [DEVICE|NODE...]",
 		Short: summary,
 		Long: summary + ".\n\n" +
-			"The override lasts until --for has passed or you run \"sluice gpu resume\". A later\n" +
-			"one for the same devices replaces it. \"sluice explain gpu\" shows its reason.\n" +
-			"--hall and --rack need the places above them only where the name is not unique.",
+			"The override lasts until --for has passed or you run \"sluice gpu resume\". A\n" +
+			"later one for the same devices replaces it. \"sluice explain gpu\" shows its\n" +
+			"reason. --hall and --rack need --site or --hall only if their name is not\n" +
+			"unique.",
 		Example: "  sluice gpu " + verb + " n07/3 --reason \"fan swap\"\n  sluice gpu " + verb + " --hall air --rack r1 --for 2h",
 		Args:    g.checkArgs,
 		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {

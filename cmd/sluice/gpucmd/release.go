@@ -24,7 +24,7 @@ func gpuReleaseCommand(a *command.App) *cobra.Command {
 	var g deviceSelector
 	cmd := &cobra.Command{
 		Use:   "release [DEVICE|NODE...]",
-		Short: "Return devices to work after a repair",
+		Short: "Release quarantined devices after a repair",
 		Long: "Report that devices have been serviced. Naming a node or a place releases all\n" +
 			"its devices that wait for service. The node tests each device. A device that\n" +
 			"passes mines on probation for half an hour, and then returns to all work. A\n" +
@@ -36,8 +36,8 @@ func gpuReleaseCommand(a *command.App) *cobra.Command {
 			return releaseDevices(cmd.Context(), a, &g, because, yes)
 		},
 	}
-	cmd.Flags().StringVar(&because, "because", "", "the repair, for the record")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().StringVar(&because, "because", "", "description of the repair, for the audit log")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	g.addFlags(cmd)
 	return cmd
 }
@@ -86,7 +86,7 @@ func listQuarantinedDevices(ctx context.Context, fleet *place.Fleet, g *deviceSe
 	for _, s := range g.scopes {
 		if !slices.ContainsFunc(held, func(d *sluicev1.Gpu) bool { return s.Includes(doctor.DeviceScope(d)) }) {
 			return nil, workload.Errorf(workload.Conflict, "%s does not wait for service; nothing was released", s.Describe()).
-				Hint("sluice incident list shows what does; sluice gpu resume ends a park")
+				Hint("sluice incident list shows the devices that need repair; for a parked device, use sluice gpu resume")
 		}
 	}
 	for _, d := range held {

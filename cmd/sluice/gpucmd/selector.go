@@ -45,7 +45,7 @@ func (k deviceKind) includes(d *sluicev1.Gpu) bool { return k == "" || d.GetKind
 
 func (g *deviceSelector) addFlags(cmd *cobra.Command) {
 	place.AddDeviceFlags(cmd, &g.flags, "all devices")
-	cmd.Flags().Var(&g.kind, "kind", "touch no device of the other kind")
+	cmd.Flags().Var(&g.kind, "kind", "affect only devices of this kind")
 }
 
 // checkArgs checks that a command names its devices either by arguments or by flags.
@@ -57,7 +57,7 @@ func (g *deviceSelector) checkArgs(cmd *cobra.Command, args []string) error {
 	case len(args) > 0:
 		return cli.Usagef("give devices and nodes, or --site, --hall, --rack and --model")
 	case g.flags.Node != "" && g.flags != config.Scope{Node: g.flags.Node}:
-		return cli.Usagef("--node goes with no other place or model").Hint("name the node alone, or its devices such as %s/0", g.flags.Node)
+		return cli.Usagef("--node cannot be combined with --site, --hall, --rack or --model").Hint("name the node alone, or its devices such as %s/0", g.flags.Node)
 	}
 	g.scopes = []config.Scope{g.flags}
 	return nil
@@ -154,8 +154,8 @@ func (g *deviceSelector) checkKind(ctx context.Context, fleet *place.Fleet) erro
 	all, err := fleet.Devices(ctx)
 	for _, d := range all {
 		if g.includes(d) && !g.kind.includes(d) {
-			return workload.Errorf(workload.Conflict, "%s is no %s, and would get this order too", d.GetId(), strings.ToUpper(string(g.kind))).
-				Hint("narrow the order with --model, --hall or --rack")
+			return workload.Errorf(workload.Conflict, "%s is no %s, but the override would affect it too", d.GetId(), strings.ToUpper(string(g.kind))).
+				Hint("narrow the selection with --model, --hall or --rack")
 		}
 	}
 	return err

@@ -20,6 +20,7 @@ func Install(root *cobra.Command, footer string) {
 	root.SetFlagErrorFunc(flagError)
 	root.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveNoFileComp)
 	walk(root, addAliases)
+	walk(root, renameFormerFlags)
 }
 
 // Execute runs one command line. If it fails on an unknown word, the error names the nearest known one.

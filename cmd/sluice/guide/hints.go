@@ -20,8 +20,8 @@ import (
 // meanings holds the next step for words that must not run anything, as they have several meanings or need
 // other arguments.
 var meanings = map[string]string{
-	"list": "say what: sluice gpu list, job list, node list or site list",
-	"show": "say what: sluice status, gpu show DEVICE, job show JOB or node show NODE",
+	"list": "choose one: sluice gpu list, job list, node list or site list",
+	"show": "choose one: sluice status, gpu show DEVICE, job show JOB or node show NODE",
 	"top":  "sluice status --watch", "start": "sluice dev starts a demo, and sluice run a job", "stop": "sluice job cancel ends a job, and sluice gpu park stops devices",
 	"setup": "sluice cluster init", "install": "sluice cluster init", "backup": "sluice cluster snapshot save FILE", "config": "sluice policy get",
 	"rack": placeHint, "racks": placeHint, "hall": placeHint, "halls": placeHint, "fleet": "sluice gpu list", "power": "sluice site list",
@@ -37,7 +37,7 @@ var meanings = map[string]string{
 	"incident show": "sluice incident list -o wide", "secret show": "a secret's value is never shown; sluice secret list has the names",
 }
 
-const placeHint = "a place is a flag: sluice gpu list --hall air --rack r1, and the same for gpu park"
+const placeHint = "select halls and racks with flags: sluice gpu list --hall air --rack r1, and the same for gpu park"
 
 // misspelt returns the known word of which a word is a slip of the hand, or "". It is stricter than
 // workload.Nearest, because short verbs and flags of quite different meanings differ by two letters only.

@@ -205,7 +205,7 @@ func implyKind(cmd *cobra.Command, args []string) {
 
 // flagSynonyms maps a flag that a command lacks to one that it has.
 var flagSynonyms = map[string]string{
-	"reason": "because", "because": "reason", "format": "output", "state": "phase", "status": "phase",
+	"because": "reason", "format": "output", "state": "phase", "status": "phase",
 	"duration": "for", "gpu": "gpus", "filename": "file", "sort-by": "sort", "group-by": "by",
 }
 
@@ -222,4 +222,24 @@ func acceptFlagSynonyms(cmd *cobra.Command) {
 		}
 		return pflag.NormalizedName(name)
 	})
+}
+
+// formerFlags maps a released flag to the name that help teaches in its place.
+var formerFlags = map[string]string{"because": "reason", "comment": "reason", "note": "reason", "check": "dry-run"}
+
+// renameFormerFlags hides a command's former flags, which keep working, and offers each under its taught name.
+func renameFormerFlags(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	for former, name := range formerFlags {
+		f := flags.Lookup(former)
+		if f == nil {
+			continue
+		}
+		if flags.Lookup(name) == nil {
+			taught := *f // The copy shares the value.
+			taught.Name, taught.Shorthand = name, ""
+			flags.AddFlag(&taught)
+		}
+		f.Hidden = true
+	}
 }

@@ -33,7 +33,7 @@ func cancelCommand(a *command.App) *cobra.Command {
 			return cancelJobs(cmd.Context(), a, args)
 		},
 	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	return cmd
 }
 

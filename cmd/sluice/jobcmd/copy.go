@@ -32,7 +32,7 @@ func copyCommand(a *command.App) *cobra.Command {
 		Args:    command.Arguments("SOURCE", "DESTINATION"),
 		RunE:    func(cmd *cobra.Command, args []string) error { return o.copy(cmd.Context(), a, args[0], args[1]) },
 	}
-	cmd.Flags().StringVar(&o.node, "node", "", "one of the job's nodes; default its first")
+	cmd.Flags().StringVar(&o.node, "node", "", "node to use, if the job has several; default: the job's first node")
 	cmd.Flags().BoolVar(&o.checkpoint, "checkpoint", false, "copy the job's newest checkpoint, or PATH in its directory")
 	return cmd
 }

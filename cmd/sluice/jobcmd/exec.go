@@ -43,8 +43,8 @@ func execCommand(a *command.App) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&c.Node, "node", "", "one of the job's nodes; default its first")
-	cmd.Flags().BoolVarP(&terminal, "terminal", "t", false, "give it a terminal")
+	cmd.Flags().StringVar(&c.Node, "node", "", "node to use, if the job has several; default: the job's first node")
+	cmd.Flags().BoolVarP(&terminal, "terminal", "t", false, "allocate a terminal for the command")
 	return cmd
 }
 

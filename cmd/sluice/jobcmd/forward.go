@@ -24,7 +24,7 @@ func forwardCommand(a *command.App) *cobra.Command {
 	var node string
 	cmd := &cobra.Command{
 		Use:   "forward JOB [LOCAL:]PORT",
-		Short: "Open a port of a running job, such as a notebook's, on this machine",
+		Short: "Forward a local port to a running job, such as a notebook",
 		Long: "Listen on 127.0.0.1 and pass each connection to a port of localhost in the job, through the\n" +
 			"servers. LOCAL is the port here: by default the same, and with 0 any free one. It runs until\n" +
 			"Ctrl-C or the job's end.",
@@ -37,7 +37,7 @@ func forwardCommand(a *command.App) *cobra.Command {
 			return forwardPort(cmd.Context(), a, args[0], node, local, port)
 		},
 	}
-	cmd.Flags().StringVar(&node, "node", "", "one of the job's nodes; default its first")
+	cmd.Flags().StringVar(&node, "node", "", "node to use, if the job has several; default: the job's first node")
 	return cmd
 }
 
@@ -50,7 +50,7 @@ func parseForwardPorts(text string) (local, port int, err error) {
 	l, err1 := strconv.ParseUint(here, 10, 16)
 	p, err2 := strconv.ParseUint(there, 10, 16)
 	if err1 != nil || err2 != nil || p == 0 {
-		return 0, 0, workload.Errorf(workload.Invalid, "%q is no port from 1 to 65535", text).Hint("write 8888, or 9000:8888 for another port on this machine")
+		return 0, 0, workload.Errorf(workload.Invalid, "%q is not a port from 1 to 65535", text).Hint("write 8888, or 9000:8888 for another port on this machine")
 	}
 	return int(l), int(p), nil
 }

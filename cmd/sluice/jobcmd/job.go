@@ -57,11 +57,11 @@ func Command(a *command.App) *cobra.Command {
 			})
 		}),
 	}
-	ls.Flags().BoolVarP(&all, "all", "a", false, "finished jobs too")
+	ls.Flags().BoolVarP(&all, "all", "a", false, "include finished jobs")
 	ls.Flags().BoolVar(&mine, "mine", false, "only your own jobs")
-	ls.Flags().StringSliceVar(&req.Tenants, "tenant", nil, "those of this tenant")
-	ls.Flags().StringSliceVar(&req.Phases, "phase", nil, "those in this phase: queued, waiting, held, running (or active), succeeded, failed, cancelled")
-	ls.Flags().StringVar(&req.Search, "search", "", "those with this in their name, or with this number")
+	ls.Flags().StringSliceVar(&req.Tenants, "tenant", nil, "only jobs of this tenant")
+	ls.Flags().StringSliceVar(&req.Phases, "phase", nil, "only jobs in this phase: queued, waiting, held, running, succeeded, failed, cancelled")
+	ls.Flags().StringVar(&req.Search, "search", "", "only jobs whose name contains this text, or with this id")
 	place.AddDeviceFlags(ls, &where, "those on devices")
 	a.AddListFlags(ls)
 	a.AddWatchFlag(ls)

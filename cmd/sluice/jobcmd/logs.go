@@ -39,7 +39,7 @@ func logsCommand(a *command.App) *cobra.Command {
 	cmd.Flags().StringVar(&req.Node, "node", "", "only the output of this node")
 	cmd.Flags().Int64Var(&req.Offset, "offset", 0, "start at this byte")
 	cmd.Flags().Int32Var(&req.Attempt, "attempt", 0, "attempt number; 0 = the newest")
-	cmd.Flags().BoolVar(&req.Progress, "progress", false, "the job's reported steps, losses and checkpoints, thinned out")
+	cmd.Flags().BoolVar(&req.Progress, "progress", false, "print a sample of the job's reported steps, losses and checkpoints")
 	return cmd
 }
 

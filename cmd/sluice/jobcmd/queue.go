@@ -21,7 +21,7 @@ func holdCommand(a *command.App) *cobra.Command {
 	cmd := queueCommand(a, "hold", "Keep jobs from starting; running jobs continue", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
 		return c.HoldJob(ctx, &sluicev1.HoldJobRequest{Id: id, ForOwner: forOwner})
 	})
-	cmd.Flags().BoolVar(&forOwner, "for-owner", false, "let the owners release them")
+	cmd.Flags().BoolVar(&forOwner, "for-owner", false, "let the jobs' owners release the hold")
 	return cmd
 }
 
@@ -33,10 +33,10 @@ func releaseCommand(a *command.App) *cobra.Command {
 
 func requeueCommand(a *command.App) *cobra.Command {
 	var hold bool
-	cmd := queueCommand(a, "requeue", "Queue jobs again: running ones save first, ended ones continue from their checkpoint", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+	cmd := queueCommand(a, "requeue", "Requeue jobs: running jobs save a checkpoint first, and ended jobs resume from theirs", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
 		return requeueJob(ctx, a, c, id, hold)
 	})
-	cmd.Flags().BoolVar(&hold, "hold", false, "also put them on hold")
+	cmd.Flags().BoolVar(&hold, "hold", false, "also put the jobs on hold")
 	return cmd
 }
 

@@ -47,8 +47,9 @@ func RunCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Run a command from this folder as a job, and follow its log",
-		Long: "Take a snapshot of this folder, run the command in it as a job, and follow its log.\n" +
-			"The job keeps its copy over stops. A snapshot leaves out what .gitignore lists, and holds at\n" +
+		Long: "Take a snapshot of this folder, run the command in it as a job, and follow its\n" +
+			"log. The job keeps its copy across restarts. A snapshot leaves out what\n" +
+			".gitignore lists, and holds at\n" +
 			fmt.Sprintf("most %s in %d files. On Linux, a job without --image gets your PATH.\n\n", display.Bytes(code.MaxBytes), code.MaxFiles) +
 			"The job stays on one node if a node has enough GPUs.\n" +
 			"The command exits with the job's exit code. After Ctrl-C the job goes on.",
@@ -73,16 +74,16 @@ func RunCommand(a *command.App) *cobra.Command {
 	flags.StringVar(&o.tenant, "tenant", "", "the tenant that owns the job")
 	flags.StringVar(&o.bid, "bid", "", `price of a GPU-hour, such as "2 USD/GPU-h"; default: the tenant's`)
 	flags.StringVar(&o.time, "time", "", "limit on the total run time, such as 8h")
-	flags.StringVar(&o.grace, "grace", "", "time to save before a stop, such as 2m")
-	flags.StringVar(&o.checkpointDir, "checkpoint-dir", training.DefaultCheckpointDir, "directory for checkpoints; a relative one lies on each node")
-	flags.StringVar(&o.from, "from", "", "an earlier job, whose newest checkpoint this job begins with")
+	flags.StringVar(&o.grace, "grace", "", "time that the job gets to save a checkpoint before it is stopped, such as 2m")
+	flags.StringVar(&o.checkpointDir, "checkpoint-dir", training.DefaultCheckpointDir, "directory for checkpoints; a relative path is local to each node")
+	flags.StringVar(&o.from, "from", "", "start from the newest checkpoint of this earlier job")
 	flags.StringVar(&o.setup, "setup", "", `shell command to run first at each start, such as "pip install -r requirements.txt"`)
 	flags.StringVar(&o.image, "image", "", "container image to run in")
-	flags.StringArrayVar(&o.mounts, "mount", nil, "a node's path in the container: /data, /data:/set or /data:/set:ro")
+	flags.StringArrayVar(&o.mounts, "mount", nil, "path of the node to mount in the container: /data, /data:/set or /data:/set:ro")
 	flags.StringArrayVar(&o.include, "include", nil, "file, folder or pattern to add to the snapshot although git ignores it")
 	flags.StringVar(&o.array, "array", "", "run one job for each index, such as 0-9, or 0-99%4 for four at once")
-	flags.IntVar(&o.attempts, "attempts", 0, "number of failures that ends the job; default: 3")
-	flags.StringArrayVarP(&o.env, "env", "e", nil, "variable as NAME=VALUE, or NAME for its value here")
+	flags.IntVar(&o.attempts, "attempts", 0, "give up after this many failed attempts; default: 3")
+	flags.StringArrayVarP(&o.env, "env", "e", nil, "environment variable as NAME=VALUE, or NAME to pass on its current value")
 	flags.StringArrayVar(&o.secrets, "secret", nil, "secret to pass as a variable; see sluice secret set")
 	flags.BoolVarP(&o.detach, "detach", "d", false, "print the job's id and return")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "list the snapshot's files, and send nothing")
@@ -285,7 +286,7 @@ func arrayKeys(flag string) (json.RawMessage, error) {
 	indices, limit, limited := strings.Cut(flag, "%")
 	parallel, err := strconv.Atoi(limit)
 	if limited && (err != nil || parallel < 1) {
-		return nil, workload.Errorf(workload.Invalid, "--array: %q is no number of jobs that run at once", limit).Hint("write --array 0-99%%4")
+		return nil, workload.Errorf(workload.Invalid, "--array: %q is not a number of jobs that run at once", limit).Hint("write --array 0-99%%4")
 	}
 	return json.Marshal(dropEmptyValues(map[string]any{"indices": strings.Split(indices, ","), "parallel": parallel}))
 }

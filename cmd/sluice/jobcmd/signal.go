@@ -43,7 +43,7 @@ func signalCommand(a *command.App) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&req.Scope, "to", "steps", "steps, script or all")
+	cmd.Flags().StringVar(&req.Scope, "to", "steps", "processes of a batch script that get the signal: steps (srun's tasks), script (the shell) or all")
 	return cmd
 }
 
@@ -53,7 +53,7 @@ func sendSignal(ctx context.Context, c *client.Client, req *sluicev1.SignalJobRe
 	resp, err := c.SignalJob(ctx, req)
 	if err == nil && resp.GetReached() == 0 {
 		return resp, workload.Errorf(workload.Conflict, "job %s runs no step of srun that could get the signal", resp.GetId()).
-			Hint("its script gets it by --to script, and all that it runs by --to all")
+			Hint("use --to script to signal the batch script, or --to all for every process")
 	}
 	return resp, err
 }

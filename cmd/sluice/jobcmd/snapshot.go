@@ -61,7 +61,7 @@ func listIncluded(dir, pattern string) ([]code.File, error) {
 	var files []code.File
 	for _, name := range names {
 		if link := linkAbove(dir, name); link != "" {
-			return nil, workload.Errorf(workload.Invalid, "--include %s: %s is a symbolic link, which stays one in a snapshot", pattern, link).Hint("copy the file into the folder")
+			return nil, workload.Errorf(workload.Invalid, "--include %s: %s is a symbolic link, which a snapshot does not follow", pattern, link).Hint("copy the file into the folder")
 		}
 		below, err := walkFiles(dir, name)
 		if err != nil {
@@ -70,7 +70,7 @@ func listIncluded(dir, pattern string) ([]code.File, error) {
 		files = append(files, below...)
 	}
 	if len(files) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "--include %s: %s has no such file", pattern, dir).Hint("name it from this folder, such as data/train.bin")
+		return nil, workload.Errorf(workload.Invalid, "--include %s: %s has no such file", pattern, dir).Hint("give a path relative to this folder, such as data/train.bin")
 	}
 	return files, nil
 }

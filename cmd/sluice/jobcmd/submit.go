@@ -23,7 +23,7 @@ func submitCommand(a *command.App) *cobra.Command {
 	var o submitOptions
 	cmd := &cobra.Command{
 		Use:   "submit FILE [-- ARGUMENT...]",
-		Short: "Submit a job; prints its id. FILE - is standard input",
+		Short: "Submit a job from a file (- for standard input) and print its id",
 		Long: "Submit a job and print its id. The command checks the document before it sends it.\n" +
 			"On a terminal it follows the job until it runs, unless you give --detach.\n\n" +
 			"FILE may also be a batch script with #SBATCH lines. Further arguments go to the\n" +
@@ -43,7 +43,7 @@ func submitCommand(a *command.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().VarP((*command.SingleValue)(&o.file), "file", "f", "the same as the argument FILE")
-	cmd.Flags().BoolVarP(&o.detach, "detach", "d", false, "return at once, also on a terminal")
+	cmd.Flags().BoolVarP(&o.detach, "detach", "d", false, "return after submitting, without waiting for the job to start")
 	cmd.Flags().BoolVar(&o.waitPlaced, "wait-placed", false, "wait for the decision; exit 8 if the job cannot be placed now")
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "let the server check the job, submit nothing")
 	return cmd
@@ -110,7 +110,7 @@ func PinImage(ctx context.Context, a *command.App, image string) (string, error)
 			Hint("%s; or write the digest, NAME@sha256:..., as docker buildx imagetools inspect %s shows it", workload.NextOf(err), image)
 	}
 	_, digest, _ := strings.Cut(pinned, "@")
-	fmt.Fprintf(a.Err, "image %s is %s now, which the job keeps to\n", image, digest)
+	fmt.Fprintf(a.Err, "image %s is %s now; the job keeps this digest\n", image, digest)
 	return pinned, nil
 }
 

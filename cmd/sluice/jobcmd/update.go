@@ -66,7 +66,7 @@ func updateCommand(a *command.App) *cobra.Command {
 	flags.StringVar(&o.priority, "priority", "", "low, normal or high")
 	flags.StringVar(&o.time, "time", "", "limit on the total run time, such as 8h")
 	flags.StringVar(&o.deadline, "deadline", "", "the time by which the job must end, such as 2026-12-01T18:30:00Z")
-	flags.Int64Var(&o.gpus, "gpus", 0, "number of GPUs of a job that is not running")
+	flags.Int64Var(&o.gpus, "gpus", 0, "new number of GPUs; only for a job that is not running")
 	flags.Int64Var(&o.perNode, "per-node", 0, "exact number of GPUs on each node; 0 = any spread")
 	return cmd
 }

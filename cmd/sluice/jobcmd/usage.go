@@ -38,7 +38,7 @@ func addUsageLines(a *command.App, l *output.Lines, j *sluicev1.Job) {
 		}
 		if u.GetGpuWatchedMs() > 0 {
 			busy := workload.MulDiv(1_000_000, u.GetGpuBusyMs(), u.GetGpuWatchedMs(), workload.Down)
-			text = append(text, fmt.Sprintf("GPUs busy for %s of the time, with at most %s in theirs", display.Percent(busy), workload.FormatBytes(u.GetGpuPeakMemory())))
+			text = append(text, fmt.Sprintf("GPUs busy for %s of the time, with at most %s of GPU memory", display.Percent(busy), workload.FormatBytes(u.GetGpuPeakMemory())))
 		}
 		if len(j.GetAttempts()) > 1 {
 			text = append(text, fmt.Sprintf("attempt %d", at.GetNumber()))

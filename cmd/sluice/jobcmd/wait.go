@@ -35,7 +35,7 @@ func waitCommand(a *command.App) *cobra.Command {
 			return waitAndReport(ctx, a, args[0], limit)
 		},
 	}
-	command.DurationVar(cmd.Flags(), &limit, "for", 0, "longest wait; 0 = as long as it takes")
+	command.DurationVar(cmd.Flags(), &limit, "for", 0, "how long to wait at most; 0 = no limit")
 	return cmd
 }
 

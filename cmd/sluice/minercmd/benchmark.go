@@ -57,15 +57,15 @@ func minerBenchmarkCommand(a *command.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.VarP((*command.SingleValue)(&b.file), "file", "f", "file with the Miner document; - for standard input")
-	f.StringVar(&b.name, "miner", "", "which Miner of the file; default the only one")
+	f.StringVar(&b.name, "miner", "", "name of the Miner document, if the file has several")
 	f.StringVar(&b.algorithm, "algorithm", "sha256d", "algorithm to mine")
-	f.StringVar(&b.uuid, "device", "", "UUID of the device, as sluice agent devices lists it; default the first free GPU for a CUDA miner, else the processor")
+	f.StringVar(&b.uuid, "device", "", "UUID of the device, as sluice agent devices lists it; default: the first free GPU for a CUDA miner, else the processor")
 	f.StringArrayVar(&b.serials, "serial", nil, "port with hashing chips, as PATH[,model=bm1370][,chips=4]")
 	f.StringArrayVar(&b.pools, "pool", nil, "pool endpoint; repeat for more, in order of preference")
 	f.StringVar(&b.wallet, "wallet", "benchmark", "wallet or account at the pool")
 	f.Int64Var(&b.powerCap, "power-cap", 0, "limit of the device's draw in watts; 0 = none")
 	f.StringVar(&b.precision, "precision", "3%", "measure by accepted shares, until the 95 % interval is within this much of the rate")
-	f.DurationVar(&b.warmUp, "warm-up", 30*time.Second, "time left out at the beginning")
+	f.DurationVar(&b.warmUp, "warm-up", 30*time.Second, "time to let the miner warm up before measuring")
 	f.DurationVar(&b.limit, "limit", 30*time.Minute, "longest time to measure")
 	f.StringVar(&b.dir, "data-dir", "/var/lib/sluice/agent", "data directory of this machine's agent")
 	a.AddViewFlags(cmd)
@@ -75,13 +75,13 @@ func minerBenchmarkCommand(a *command.App) *cobra.Command {
 func runBenchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 	precision, err := workload.ParseShare(b.precision)
 	if err != nil || precision <= 0 {
-		return cli.Usagef("--precision %q is not a share above nothing, such as 3%%", b.precision)
+		return cli.Usagef("--precision %q is not a positive percentage, such as 3%%", b.precision)
 	}
 	if b.limit <= 0 || b.warmUp < 0 {
-		return cli.Usagef("--limit must be above zero, and --warm-up not below it")
+		return cli.Usagef("--limit must be positive, and --warm-up must not be negative")
 	}
 	if agent.AgentRuns(b.dir) {
-		return workload.Errorf(workload.Conflict, "the agent of %s runs, and may want the device", b.dir).
+		return workload.Errorf(workload.Conflict, "the agent of %s is running, and may be using the device", b.dir).
 			Hint("a running agent measures by itself: `sluice agent devices`; or stop it first")
 	}
 	order, cuda, err := buildBenchmarkOrder(a, b)
@@ -105,7 +105,7 @@ func runBenchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 	}
 	if len(b.pools) == 0 {
 		if b.algorithm != "sha256d" {
-			return cli.Usagef("the practice pool only knows sha256d").Hint("give --pool")
+			return cli.Usagef("the practice pool supports only sha256d").Hint("give --pool")
 		}
 		// Eight shares a second give a precise result soon, at little cost.
 		pool, err := practice.NewPool(practice.PoolConfig{Listen: "127.0.0.1:0", ShareEvery: 125 * time.Millisecond})
@@ -147,7 +147,7 @@ func buildBenchmarkOrder(a *command.App, b benchmarkFlags) (order workload.MineO
 		return order, false, err
 	}
 	if !slices.Contains(d.Miner.Algorithms, b.algorithm) {
-		return order, false, workload.Errorf(workload.Invalid, "miner %s does not know %s", d.Name, b.algorithm).Hint("it knows %s", strings.Join(d.Miner.Algorithms, ", "))
+		return order, false, workload.Errorf(workload.Invalid, "miner %s does not support %s", d.Name, b.algorithm).Hint("it knows %s", strings.Join(d.Miner.Algorithms, ", "))
 	}
 	order.Miner, order.Version, order.Command = d.Name, d.Miner.Version, CommandLine(d)
 	order.API = d.Miner.API.Order()

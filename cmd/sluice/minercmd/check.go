@@ -20,7 +20,7 @@ import (
 func minerCheckCommand(a *command.App) *cobra.Command {
 	var file, name, reply string
 	cmd := &cobra.Command{
-		Use: "check", Short: "Show the command line of a Miner document, and how it reads an answer", Args: command.Arguments(),
+		Use: "check", Short: "Check a Miner document: show its command line, and how it parses an API reply", Args: command.Arguments(),
 		Long: "Read a Miner document, show the command line that a node would start, and, with\n" +
 			"--reply, the figures that its mapping finds in an answer of the miner's API.\n" +
 			"Nothing is started, and no server is asked.",
@@ -33,7 +33,7 @@ func minerCheckCommand(a *command.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.VarP((*command.SingleValue)(&file), "file", "f", "file with the Miner document; - for standard input")
-	f.StringVar(&name, "miner", "", "which Miner of the file; default the only one")
+	f.StringVar(&name, "miner", "", "name of the Miner document, if the file has several")
 	f.StringVar(&reply, "reply", "", "file with an answer of the miner's API")
 	a.AddViewFlags(cmd)
 	return cmd
@@ -127,7 +127,7 @@ func readMiner(a *command.App, file, name string) (config.Document, error) {
 	}
 	found := slices.DeleteFunc(docs, func(d config.Document) bool { return d.Miner == nil || (name != "" && d.Name != name) })
 	if len(found) != 1 {
-		return config.Document{}, cli.Usagef("%s has %d Miner documents that could be meant", file, len(found)).Hint("name one with --miner")
+		return config.Document{}, cli.Usagef("%s has %d matching Miner documents", file, len(found)).Hint("name one with --miner")
 	}
 	return found[0], nil
 }

@@ -18,7 +18,7 @@ import (
 // Command returns the command `sluice miner`, which benchmarks miners, checks Miner documents and mines
 // on serial hashing chips. The agent starts `sluice miner serial` as it would any other miner.
 func Command(a *command.App) *cobra.Command {
-	return command.Noun("miner", "Mine on hardware directly, as the agent's workloads do, and measure it", minerSerialCommand(a), minerBenchmarkCommand(a), minerCheckCommand(a))
+	return command.Noun("miner", "Check, benchmark and run miners without a cluster", minerSerialCommand(a), minerBenchmarkCommand(a), minerCheckCommand(a))
 }
 
 func minerSerialCommand(a *command.App) *cobra.Command {
@@ -49,9 +49,9 @@ func minerSerialCommand(a *command.App) *cobra.Command {
 	f.StringSliceVar(&conf.Pools, "pool", nil, "pool endpoints, in order of preference")
 	f.StringVar(&conf.Worker, "worker", "", "worker name")
 	f.StringVar(&conf.Password, "password", "x", "password for the pool")
-	f.StringArrayVar(&conf.AllowHosts, "allow-redirect", nil, "host to which a pool may send us; all others are ignored")
+	f.StringArrayVar(&conf.AllowHosts, "allow-redirect", nil, "host to which a pool may redirect the miner; other redirects are ignored")
 	f.StringVar(&conf.API, "api", "", "loopback address of the statistics API; its token comes from "+minerapi.TokenEnv)
-	f.IntVar(&conf.MHz, "mhz", 0, "clock; default the model's")
+	f.IntVar(&conf.MHz, "mhz", 0, "chip clock in MHz; default: that of the chip model")
 	f.DurationVar(&conf.Ramp, "ramp", 100*time.Millisecond, "pause between the steps in which the clock rises")
 	f.DurationVar(&conf.Silence, "silence", 2*time.Minute, "time without a good nonce after which the chain is restarted")
 	return cmd

@@ -24,7 +24,7 @@ import (
 
 // PoolCommand returns the command `sluice pool`.
 func PoolCommand(a *command.App) *cobra.Command {
-	return command.Noun("pool", "Try mining pools", poolCheckCommand(a))
+	return command.Noun("pool", "Test connections to mining pools", poolCheckCommand(a))
 }
 
 type poolFlags struct {
@@ -36,7 +36,7 @@ type poolFlags struct {
 func poolCheckCommand(a *command.App) *cobra.Command {
 	var f poolFlags
 	cmd := &cobra.Command{
-		Use: "check URL|POOL", Short: "Connect to a pool as a miner does, and show its offer", Args: command.Arguments("URL or POOL"),
+		Use: "check URL|POOL", Short: "Test a mining pool: log in as a miner does, and show the work that it sends", Args: command.Arguments("URL or POOL"),
 		Long: "Connect to a pool as a miner does: subscribe, authorise, take the first job, and\n" +
 			"time some round trips. The command uses the pool's dialect of Stratum, and sends\n" +
 			"no share. URL is an endpoint such as stratum+ssl://pool.example:3333. POOL is a\n" +
@@ -47,11 +47,11 @@ func poolCheckCommand(a *command.App) *cobra.Command {
 		},
 	}
 	g := cmd.Flags()
-	g.StringVarP(&f.user, "user", "u", "", "worker, often WALLET.NAME; default the pool's wallet, or \"check\"")
-	g.StringVarP(&f.password, "password", "p", "", "password for the pool; default the Pool's, or \"x\"")
-	g.StringVar(&f.ca, "ca", "", "PEM file with the CA of a pool with TLS; default the system's")
-	g.IntVarP(&f.samples, "samples", "n", 5, "round trips to time")
-	g.DurationVar(&f.limit, "limit", 10*time.Second, "longest time for each stage")
+	g.StringVarP(&f.user, "user", "u", "", `worker, often WALLET.NAME; default: the pool's wallet, or "check"`)
+	g.StringVarP(&f.password, "password", "p", "", `password for the pool; default: the Pool's, or "x"`)
+	g.StringVar(&f.ca, "ca", "", "PEM file with the CA of a pool with TLS; default: the system's")
+	g.IntVarP(&f.samples, "samples", "n", 5, "number of round trips for measuring latency")
+	g.DurationVar(&f.limit, "limit", 10*time.Second, "timeout for each stage of the check")
 	return a.WithClientFlags(cmd)
 }
 
@@ -150,7 +150,7 @@ func showPool(a *command.App, e stratum.Endpoint, got stratum.Checked) error {
 	ms := func(d time.Duration) string { return workload.Decimal(d.Nanoseconds(), 2) + " ms" }
 	l := output.Lines{Printer: &a.Printer}
 	l.Add("pool", "%s at %s", e, got.Address)
-	security := "none: anybody on the way can take the work"
+	security := "none: anybody on the network path can redirect the hashrate"
 	if got.TLS != "" {
 		security = got.TLS
 	}
@@ -163,7 +163,7 @@ func showPool(a *command.App, e stratum.Endpoint, got stratum.Checked) error {
 	}
 	l.Add("first job", "%s after it authorised the worker", ms(got.FirstJob))
 	if got.Protocol != "" {
-		l.Add("protocol", "%s: login and first job are well; a miner for it does the rest", got.Protocol)
+		l.Add("protocol", "%s: login and first job succeeded; only a real miner can test shares", got.Protocol)
 		if got.Difficulty != "" {
 			l.Add("difficulty", "%s to begin with", got.Difficulty)
 		}

@@ -32,7 +32,7 @@ func PracticeCommand(a *command.App) *cobra.Command {
 func practicePoolCommand(a *command.App) *cobra.Command {
 	var conf practice.PoolConfig
 	cmd := &cobra.Command{
-		Use: "pool", Short: "A Stratum v1 pool on loopback that verifies every SHA-256d share", Args: cobra.NoArgs,
+		Use: "pool", Short: "Run a Stratum v1 pool on loopback that verifies every SHA-256d share", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			conf.ShareEvery = 10 * time.Second
 			return practice.RunPool(cmd.Context(), conf, slog.New(slog.NewTextHandler(a.Err, nil)))
@@ -45,7 +45,7 @@ func practicePoolCommand(a *command.App) *cobra.Command {
 func practiceMinerCommand(a *command.App) *cobra.Command {
 	var conf practice.MinerConfig
 	cmd := &cobra.Command{
-		Use: "miner", Short: "A CPU miner that speaks Stratum v1 and keeps to a share of one core", Args: cobra.NoArgs,
+		Use: "miner", Short: "Run a Stratum v1 CPU miner that uses a fraction of one core", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return practice.RunMiner(cmd.Context(), conf, a.Out) },
 	}
 	f := cmd.Flags()
@@ -55,21 +55,21 @@ func practiceMinerCommand(a *command.App) *cobra.Command {
 	f.StringVar(&conf.API, "api", "", "loopback address of the statistics API; its token comes from "+minerapi.TokenEnv)
 	f.Int64Var(&conf.DutyPPM, "duty-ppm", 0, "share of one core in parts per million; default 2000")
 	f.DurationVar(&conf.Startup.Start, "start", 0, "how long the miner has no hashrate, as if it built a DAG")
-	f.DurationVar(&conf.Startup.Tune, "tune", 0, "how long the miner then tunes at a lower hashrate")
+	f.DurationVar(&conf.Startup.Tune, "tune", 0, "how long the miner tunes at a lower hashrate after its start")
 	f.Int64Var((*int64)(&conf.Fee.Share), "fee-ppm", 0, "developer fee in parts per million; needs --fee-pool")
 	f.StringVar(&conf.Fee.Pool, "fee-pool", "", "endpoint of the developer's pool")
-	f.DurationVar(&conf.Fee.Cycle, "fee-cycle", practice.DefaultFeeCycle, "how often the developer gets a turn")
+	f.DurationVar(&conf.Fee.Cycle, "fee-cycle", practice.DefaultFeeCycle, "how often the miner switches to the developer's pool")
 	return cmd
 }
 
 func practiceTrainCommand(a *command.App) *cobra.Command {
 	var conf trainee.Config
 	cmd := &cobra.Command{
-		Use: "train", Short: "A training job that learns, saves itself when asked and resumes", Args: cobra.NoArgs,
+		Use: "train", Short: "Run a small training job that saves checkpoints and resumes from them", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if conf.Dir == "" {
 				if conf.Dir = os.Getenv("SLUICE_CHECKPOINT_DIR"); conf.Dir == "" {
-					return workload.Errorf(workload.Invalid, "there is nowhere to save to").Hint("give --dir, or run it as a job with checkpoint.dir")
+					return workload.Errorf(workload.Invalid, "the job has no checkpoint directory").Hint("give --dir, or run it as a job with checkpoint.dir")
 				}
 			}
 			// A restarted job saves to a new directory, and resumes from that of an earlier run.
@@ -87,7 +87,7 @@ func practiceTrainCommand(a *command.App) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&conf.Dir, "dir", "", "where checkpoints go; default SLUICE_CHECKPOINT_DIR")
 	f.Int64Var(&conf.Steps, "steps", 2000, "steps to train for")
-	f.DurationVar(&conf.StepEvery, "step-every", 50*time.Millisecond, "pace of the steps")
+	f.DurationVar(&conf.StepEvery, "step-every", 50*time.Millisecond, "duration of each training step")
 	f.Uint64Var(&conf.Seed, "seed", 1, "seed of data, first weights and batches")
 	return cmd
 }

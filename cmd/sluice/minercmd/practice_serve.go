@@ -21,9 +21,9 @@ const PracticeAnswerTime = 2 * time.Second
 func practiceServeCommand(a *command.App) *cobra.Command {
 	var address string
 	cmd := &cobra.Command{
-		Use: "serve", Short: "A stand-in for a model server, as the replica of a service", Args: cobra.NoArgs,
-		Long: "A stand-in for a model server, as the replica of a service. /answer takes 2 s,\n" +
-			"/metrics counts the open answers as \"requests\", and /health says that it is ready.",
+		Use: "serve", Short: "Run a mock model server, for trying out services", Args: cobra.NoArgs,
+		Long: "Run a mock model server, for trying out services. /answer takes 2 s, /metrics\n" +
+			"counts the open answers as \"requests\", and /health says that it is ready.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			listener, err := net.Listen("tcp", address)
 			if err != nil {

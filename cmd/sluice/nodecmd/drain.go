@@ -48,14 +48,14 @@ func nodeDrainCommand(a *command.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	command.DurationVar(f, &within, "within", 0, "jobs save and move so that a node is empty after this time, by the real clock; 0s = at once")
+	command.DurationVar(f, &within, "within", 0, "deadline for emptying a node, in real time; jobs save a checkpoint and move before it; 0s = at once")
 	f.BoolVar(&req.Update, "update", false, "run the agent's --update-command on the empty node")
 	f.BoolVar(&req.Reboot, "reboot", false, "run the agent's --reboot-command on the empty node, after the update")
-	f.BoolVar(&req.Stay, "stay", false, "stay drained after the test")
-	f.Int32Var(&req.AtOnce, "at-once", 0, "nodes that leave work together; 0 = all")
-	f.StringVarP(&req.Reason, "reason", "r", "", "reason, shown to everybody")
+	f.BoolVar(&req.Stay, "stay", false, "keep the node drained after its update, reboot and GPU test")
+	f.Int32Var(&req.AtOnce, "at-once", 0, "number of nodes to drain at the same time; 0 = all")
+	f.StringVarP(&req.Reason, "reason", "r", "", "reason, which everybody can see")
 	f.BoolVar(&wait, "wait", false, "show the progress until the end, as \"sluice node wait\" does")
-	f.BoolVarP(&yes, "yes", "y", false, "do not ask")
+	f.BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	place.AddFlags(cmd, &where, "all nodes")
 	return cmd
 }
@@ -193,7 +193,7 @@ func nodeResumeCommand(a *command.App) *cobra.Command {
 	var where config.Scope
 	cmd := &cobra.Command{
 		Use:   "resume [NODE...]",
-		Short: "Return nodes to work after a drain, or after quick failures of jobs",
+		Short: "Return nodes to work after a drain, or after repeated job failures blocked them",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if req.Nodes, err = selectNodes(a, cmd, args, where); err != nil {
 				return err
@@ -211,7 +211,7 @@ func nodeResumeCommand(a *command.App) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVarP(&req.Reason, "reason", "r", "", "the repair, for the record")
+	cmd.Flags().StringVarP(&req.Reason, "reason", "r", "", "description of the repair, for the audit log")
 	place.AddFlags(cmd, &where, "all nodes")
 	return cmd
 }

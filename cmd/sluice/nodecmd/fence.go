@@ -27,7 +27,7 @@ func nodeFenceCommand(a *command.App) *cobra.Command {
 		Args: command.Arguments("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error { return fenceNode(cmd.Context(), a, args[0], yes) },
 	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	return cmd
 }
 

@@ -45,7 +45,7 @@ func nodeMoveCommand(a *command.App) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&req.Site, "site", "", "its new site")
-	cmd.Flags().StringVar(&req.Hall, "hall", "", "its new hall; default: any hall of the site")
+	cmd.Flags().StringVar(&req.Site, "site", "", "the node's new site")
+	cmd.Flags().StringVar(&req.Hall, "hall", "", "the node's new hall; default: any hall of the site")
 	return cmd
 }

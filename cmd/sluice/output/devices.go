@@ -19,13 +19,16 @@ func WithObserved(assigned, observed string) string {
 }
 
 // UseCell returns the table cell that says what a device is assigned to do. It adds what the device was observed
-// doing if that differs, and the health code if the device is slow.
+// doing if that differs, and a mark if the device is degraded.
 func UseCell(g *sluicev1.Gpu) string {
 	use := WithObserved(g.GetUse(), g.GetSeen())
-	if (workload.Device{Health: workload.Health(g.GetHealth()), Code: g.GetHealthCode()}).Slow() {
-		return use + ", degraded: " + g.GetHealthCode()
+	switch {
+	case workload.Health(g.GetHealth()) != workload.Degraded:
+		return use
+	case g.GetHealthCode() == "":
+		return use + ", degraded"
 	}
-	return use
+	return use + ", degraded: " + g.GetHealthCode()
 }
 
 // MaxDisobedientShown is how many devices that ignore Sluice's instructions are printed, each with advice for

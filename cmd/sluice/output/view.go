@@ -60,14 +60,14 @@ func (p *Printer) AddViewFlags(cmd *cobra.Command) {
 // AddListFlags adds --no-headers, --columns and --sort to a command.
 func (p *Printer) AddListFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.BoolVar(&p.View.noHeaders, "no-headers", false, "no heads in tables and CSV")
+	f.BoolVar(&p.View.noHeaders, "no-headers", false, "omit the header row of tables and CSV")
 	f.StringSliceVar(&p.View.columns, "columns", nil, "columns of tables and CSV, by name")
 	f.StringSliceVar(&p.View.Sort, "sort", nil, "columns to sort by; -name for descending")
 }
 
 // AddWatchFlag adds --watch to a command.
 func (p *Printer) AddWatchFlag(cmd *cobra.Command) {
-	cmd.Flags().BoolVarP(&p.View.Watch, "watch", "w", false, "show again whenever something changes")
+	cmd.Flags().BoolVarP(&p.View.Watch, "watch", "w", false, "refresh the output whenever something changes")
 }
 
 // CheckView returns a usage error if --output or --color has an unknown value.
@@ -95,7 +95,7 @@ func ShowOne[M proto.Message](p *Printer, m M, name func(M) string, show func(M)
 	case "name":
 		fmt.Fprintln(p.Out, cli.Clean(name(m)))
 	case "csv":
-		return cli.Usagef("-o csv is for lists").Hint("-o json has every field")
+		return cli.Usagef("-o csv is for lists, and this command does not support it").Hint("-o json has every field")
 	case "table", "wide":
 		show(m)
 	default:

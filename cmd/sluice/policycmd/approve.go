@@ -18,7 +18,7 @@ import (
 func policyProposalsCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "proposals [ID]",
-		Short: "List changes that wait for another person, or preview one of them",
+		Short: "List the policy changes that await approval, or preview one",
 		Args:  cobra.MaximumNArgs(1),
 		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			if len(args) == 0 {
@@ -94,7 +94,7 @@ func policyApproveCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.JudgeProposalRequest{}
 	cmd := &cobra.Command{
 		Use:   "approve ID",
-		Short: "Put another person's proposal in force; asks first on a terminal",
+		Short: "Approve and apply another person's policy change",
 		Long: "Put another person's proposal in force, exactly as it was previewed. The command\n" +
 			"is refused if the policy has changed since. On a terminal it shows the proposal\n" +
 			"and asks first.",
@@ -123,9 +123,9 @@ func policyApproveCommand(a *command.App) *cobra.Command {
 		}),
 	}
 	f := cmd.Flags()
-	f.BoolVarP(&yes, "yes", "y", false, "do not ask")
-	f.StringVar(&req.Digest, "digest", "", "refuse if the change has another digest than this, as proposals -o wide showed it")
-	f.StringVarP(&req.Why, "comment", "m", "", "why, for the record")
+	f.BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
+	f.StringVar(&req.Digest, "digest", "", `approve only if the change has this digest, from "sluice policy proposals -o wide"`)
+	f.StringVarP(&req.Why, "comment", "m", "", "reason to record in the audit log")
 	return cmd
 }
 
@@ -140,7 +140,7 @@ func policyRejectCommand(a *command.App) *cobra.Command {
 			return sendProposalDecision(cmd.Context(), a, c, req, "is dropped")
 		}),
 	}
-	cmd.Flags().StringVarP(&req.Why, "comment", "m", "", "why, for the record")
+	cmd.Flags().StringVarP(&req.Why, "comment", "m", "", "reason to record in the audit log")
 	return cmd
 }
 

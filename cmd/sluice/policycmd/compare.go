@@ -27,10 +27,10 @@ type comparisonFlags struct {
 
 func (p *comparisonFlags) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.Int64Var(&p.days, "days", 0, "simulate this many days hour by hour, with and without the change; 30 if another flag needs days")
-	f.StringVar(&p.from, "from", "", "the first of those days; default: tomorrow, or the first day of a Tariff of the change")
-	f.StringVar(&p.coins, "coin-price", "", "include a change in coin income, such as -20%")
-	f.StringVar(&p.demand, "demand", "", "suppose more work than today's jobs, such as '200 GPU-h/day at 1.50 USD'")
+	f.Int64Var(&p.days, "days", 0, "simulate this many days hour by hour, with and without the change; default: 30 if another flag needs a simulation")
+	f.StringVar(&p.from, "from", "", "first day to simulate; default: tomorrow, or the first day of a changed Tariff")
+	f.StringVar(&p.coins, "coin-price", "", "assume this change in mining revenue, such as -20%")
+	f.StringVar(&p.demand, "demand", "", "assume this demand on top of the current jobs, such as '200 GPU-h/day at 1.50 USD'")
 	f.StringArrayVar(&p.variants, "variant", nil, "`FILE` or folder with another change to compare; may be repeated")
 }
 
@@ -44,14 +44,14 @@ func comparePolicies(a *command.App, cmd *cobra.Command, files FileFlags, p comp
 		return cli.Usagef("--days must be at least 1")
 	}
 	if cmd.Flags().Changed("exit-code") {
-		return cli.Usagef("--exit-code is for a plan without days")
+		return cli.Usagef("--exit-code cannot be combined with a simulation of several days")
 	}
 	req := &sluicev1.ComparePoliciesRequest{Days: p.days, From: p.from}
 	if p.coins != "" {
 		number, percent := strings.CutSuffix(strings.TrimPrefix(p.coins, "+"), "%")
 		micro, err := workload.ParseMicro(number)
 		if !percent || err != nil || micro <= -100_000_000 || (number == p.coins[:len(p.coins)-1] && micro > 0) {
-			return cli.Usagef("--coin-price %q is not a change with its sign, above -100%%", p.coins).Hint("--coin-price -20%% or --coin-price +20%%")
+			return cli.Usagef("--coin-price %q must be a signed percentage above -100%%", p.coins).Hint("--coin-price -20%% or --coin-price +20%%")
 		}
 		req.CoinFactor = 1 + float64(micro)/1e8
 	}
@@ -101,7 +101,7 @@ func runComparison(a *command.App, cmd *cobra.Command, req *sluicev1.ComparePoli
 		return err
 	}
 	if req.GetDemand() != nil && m.GetDemand() == nil {
-		return workload.Errorf(workload.Conflict, "the server is older than this program, and cannot suppose a demand").Hint("upgrade it")
+		return workload.Errorf(workload.Conflict, "the server is older than this program, and does not support --demand").Hint("upgrade it")
 	}
 	if a.View.Format == "csv" {
 		return sheet.WriteCSV(a.Out, comparisonCells(m))

@@ -20,7 +20,7 @@ func policyDaysCommand(a *command.App) *cobra.Command {
 	var zone, from, until string
 	cmd := &cobra.Command{
 		Use:   "days FILE.ics | holidays/REGION",
-		Short: "List the days of an iCalendar file or a region's holidays, for dates and except",
+		Short: "Print a region's holidays or an iCalendar file's events as dates for a Calendar",
 		Long: "List the events of an iCalendar file, or the holidays that Sluice knows of a region, as lines\n" +
 			"for dates or except of a Calendar. The command needs no cluster.",
 		Example: "  sluice policy days holidays/DE-BB\n  sluice policy days windows.ics --zone Europe/Berlin",
@@ -45,8 +45,8 @@ func policyDaysCommand(a *command.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&zone, "zone", "", "the site's time zone; needed where events have hours")
-	cmd.Flags().StringVar(&from, "from", "", "the first day; default today")
-	cmd.Flags().StringVar(&until, "until", "", "the last day; default the end of the year after")
+	cmd.Flags().StringVar(&from, "from", "", "the first day; default: today")
+	cmd.Flags().StringVar(&until, "until", "", "the last day; default: the end of the following year")
 	return cmd
 }
 

@@ -161,7 +161,7 @@ func listExamples(a *command.App) error {
 		}
 		return nil
 	case "csv":
-		return cli.Usagef("-o csv is for lists of a cluster").Hint("-o json has every field")
+		return cli.Usagef("-o csv is for lists, and this command does not support it").Hint("-o json has every field")
 	}
 	raw, err := json.Marshal(list)
 	if err != nil {

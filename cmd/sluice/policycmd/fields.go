@@ -132,7 +132,7 @@ func unknownFieldError(query string, candidates []kindField) error {
 	for _, f := range candidates {
 		names = append(names, f.String(), f.Path[strings.LastIndexByte(f.Path, '.')+1:])
 	}
-	e := workload.Errorf(workload.NotFound, "no document has %q", query)
+	e := workload.Errorf(workload.NotFound, "no document has the kind or key %q", query)
 	if near := workload.Nearest(query, names); near != "" {
 		return e.Hint("did you mean %q?", near)
 	}
@@ -148,7 +148,7 @@ func listFields(a *command.App, fields []kindField) error {
 		}
 		return nil
 	case "csv":
-		return cli.Usagef("-o csv is for lists of a server").Hint("-o json has every key")
+		return cli.Usagef("-o csv is for lists, and this command does not support it").Hint("-o json has every key")
 	default:
 		raw, err := json.Marshal(fields)
 		if err != nil {

@@ -21,7 +21,7 @@ are skipped, and so are subfolders without -R. A document may appear in two
 files if both copies are equal.
 
 The command lists the documents in force that a folder lacks, and keeps them. With --prune they are removed
-in the same change, except orders (Override).`
+in the same change, except overrides.`
 
 // FileFlags name the files of one policy change.
 type FileFlags struct {
@@ -33,13 +33,13 @@ type FileFlags struct {
 // Add registers --file and --recursive.
 func (f *FileFlags) Add(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVarP(&f.Names, "file", "f", nil, "`FILE` or folder with the documents, - for standard input; may be repeated")
-	cmd.Flags().BoolVarP(&f.recursive, "recursive", "R", false, "take the folders inside a folder too")
+	cmd.Flags().BoolVarP(&f.recursive, "recursive", "R", false, "also read subfolders")
 }
 
 // addWithPrune is like Add, and also registers --prune.
 func (f *FileFlags) addWithPrune(cmd *cobra.Command) {
 	f.Add(cmd)
-	cmd.Flags().BoolVar(&f.prune, "prune", false, "remove the documents in force that the files lack, except orders")
+	cmd.Flags().BoolVar(&f.prune, "prune", false, "delete the policy documents that are not in the files, except overrides")
 }
 
 // hasFolder reports whether the flags name a folder, which may be meant as the whole policy.
@@ -96,14 +96,14 @@ func (f FileFlags) Read(a *command.App, cmd *cobra.Command) ([]Source, error) {
 		if len(inside) == 0 {
 			e := workload.Errorf(workload.NotFound, "%s: the folder has no *.yaml, *.yml or *.json", name)
 			if hasSubdirs && !f.recursive {
-				e.Hint("-R takes the folders inside it too")
+				e.Hint("add -R to read its subfolders too")
 			}
 			return nil, e
 		}
 		if f.prune && !f.recursive {
 			if all, _, err := (FileFlags{recursive: true}).listPolicyFiles(name); err == nil {
 				if at := slices.IndexFunc(all, func(file string) bool { return !slices.Contains(inside, file) && !f.namesFileOrFolder(file) }); at >= 0 {
-					return nil, cli.Usagef("--prune would remove the documents of %s, which is not read", all[at]).Hint("-R takes the folders inside %s too", name)
+					return nil, cli.Usagef("--prune would remove the documents of %s, which is not read", all[at]).Hint("add -R to read the subfolders of %s too", name)
 				}
 			}
 		}

@@ -33,8 +33,8 @@ func policyImportCommand(a *command.App) *cobra.Command {
 		Args:    command.Arguments("FILE"),
 		RunE:    func(_ *cobra.Command, args []string) error { return importTariff(a, args[0], flags) },
 	}
-	cmd.Flags().StringVar(&flags.rate, "rate", "", "one of several rates: its label, its number in the file, or words of its utility and name")
-	cmd.Flags().StringVar(&flags.name, "name", "", "the Tariff's name; default the rate's")
+	cmd.Flags().StringVar(&flags.rate, "rate", "", "rate to import, if the file has several: its label, its number, or words from its utility and name")
+	cmd.Flags().StringVar(&flags.name, "name", "", "the Tariff's name; default: the rate's")
 	cmd.Flags().StringVar(&flags.currency, "currency", "", "the currency of the rate's prices; needed outside the USA")
 	return cmd
 }
@@ -96,7 +96,7 @@ func chooseRate(a *command.App, file string, rates []openei.Rate, query string) 
 	for _, i := range matches[:min(len(matches), maxListedRates)] {
 		fmt.Fprintf(a.Err, "%5d  %s  %s\n", i+1, rates[i].Label, rates[i].Title())
 	}
-	return openei.Rate{}, cli.Usagef("%s: which of %d rates is meant?", file, len(matches)).Hint("give --rate with a number, a label, or words of the utility and the name")
+	return openei.Rate{}, cli.Usagef("%s: %d rates match, and only one can be imported", file, len(matches)).Hint("give --rate with a number, a label, or words of the utility and the name")
 }
 
 func containsWords(text, words string) bool {

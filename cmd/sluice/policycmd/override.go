@@ -55,8 +55,8 @@ type OverrideFlags struct {
 
 // Add registers --for and --reason. The text until says what ends an override that has no --for.
 func (o *OverrideFlags) Add(cmd *cobra.Command, until string) {
-	command.DurationVar(cmd.Flags(), &o.duration, "for", 0, "how long, by the market clock; without it until "+until)
-	cmd.Flags().StringVarP(&o.Reason, "reason", "r", "", "reason, shown to everybody")
+	command.DurationVar(cmd.Flags(), &o.duration, "for", 0, "how long the override lasts, by the market clock; default: until "+until)
+	cmd.Flags().StringVarP(&o.Reason, "reason", "r", "", "reason, which everybody can see")
 }
 
 // ApplyOverrides writes the overrides as policy documents and applies them. With --for, their end is

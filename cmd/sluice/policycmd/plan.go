@@ -20,7 +20,7 @@ import (
 
 // PlanCommand returns the command `sluice plan`.
 func PlanCommand(a *command.App) *cobra.Command {
-	return a.WithClientFlags(command.Noun("plan", "Look ahead: the next hours, a second policy, the price of a job or of a GPU", planShowCommand(a), planShadowCommand(a), planJobCommand(a), planRentCommand(a)))
+	return a.WithClientFlags(command.Noun("plan", "Forecast the next hours, a trial policy, or the price of a job or GPU", planShowCommand(a), planShadowCommand(a), planJobCommand(a), planRentCommand(a)))
 }
 
 // formatSiteTime formats an instant in the site's time zone, or in UTC with --utc.
@@ -60,7 +60,7 @@ func planShowCommand(a *command.App) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().Int64Var(&hours, "hours", 24, "how many, the rest of this hour included; at most 168")
+	cmd.Flags().Int64Var(&hours, "hours", 24, "number of hours to show, including the current one; at most 168")
 	a.AddListFlags(cmd)
 	return cmd
 }
@@ -104,7 +104,7 @@ func planShadowCommand(a *command.App) *cobra.Command {
 	var days int64
 	cmd := &cobra.Command{
 		Use:   "shadow",
-		Short: "Show the money that the second policy would have earned",
+		Short: "Show what a trial policy (a Shadow document) would have earned",
 		Long: "While a Shadow document is in force, the leader decides every hour under its policy too, and\n" +
 			"changes nothing. This shows both policies day by day. sluice policy apply starts a Shadow, and\n" +
 			"sluice policy delete ends it.",
@@ -116,7 +116,7 @@ func planShadowCommand(a *command.App) *cobra.Command {
 			return runComparison(a, cmd, &sluicev1.ComparePoliciesRequest{Shadow: true, Days: days}, nil)
 		},
 	}
-	cmd.Flags().Int64Var(&days, "days", 30, "how many of the newest; at most 366")
+	cmd.Flags().Int64Var(&days, "days", 30, "number of recent days to show; at most 366")
 	return cmd
 }
 
@@ -217,7 +217,7 @@ func planRentCommand(a *command.App) *cobra.Command {
 			}}.Show(&a.Printer, r.GetPrices())
 		},
 	}
-	cmd.Flags().Int64Var(&hours, "hours", 24, "for how long from now; at most 168")
+	cmd.Flags().Int64Var(&hours, "hours", 24, "number of hours from now to cover; at most 168")
 	a.AddListFlags(cmd)
 	return cmd
 }

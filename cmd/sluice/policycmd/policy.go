@@ -159,8 +159,8 @@ func policyPlanCommand(a *command.App) *cobra.Command {
 	var period comparisonFlags
 	cmd := &cobra.Command{
 		Use:   "plan -f FILE",
-		Short: "Preview a change of policy: moves, cost, displaced work",
-		Long:  "Preview a change of policy: moves, cost, displaced work.\n\n" + filesHelp,
+		Short: "Preview a policy change: the devices that switch, the cost and the displaced work",
+		Long:  "Preview a policy change: the devices that switch, the cost and the displaced work.\n\n" + filesHelp,
 		Args:  command.OnlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if period.anyFlagSet(cmd) {
@@ -179,10 +179,11 @@ func policyDiffCommand(a *command.App) *cobra.Command {
 	var files FileFlags
 	var exitCode bool
 	cmd := &cobra.Command{
-		Use:   "diff -f FILE",
-		Short: "Show which documents and fields differ from the policy in force",
-		Long:  "Show which documents and fields differ from the policy in force, and what that costs.\n\n" + filesHelp,
-		Args:  command.OnlyFiles,
+		Use:    "diff -f FILE",
+		Hidden: true, // Help teaches `policy plan`.
+		Short:  "Show which documents and fields differ from the policy in force",
+		Long:   "Show which documents and fields differ from the policy in force, and what that costs.\n\n" + filesHelp,
+		Args:   command.OnlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return previewPolicyChange(a, cmd, files, exitCode, func(_ Edit, p *sluicev1.PolicyPlan) {
 				showChanges(a, p.GetChanges())
@@ -262,7 +263,7 @@ func ShowAbsent(a *command.App, e Edit, absent []string) {
 		fmt.Fprintf(a.Err, "in force, but not in the files (--prune removes them): %s\n", cli.Clean(strings.Join(documents, ", ")))
 	}
 	if len(overrides) > 0 {
-		fmt.Fprintf(a.Err, "orders in force, but not in the files (--prune leaves them): %s\n", cli.Clean(strings.Join(overrides, ", ")))
+		fmt.Fprintf(a.Err, "overrides in force, but not in the files (--prune leaves them): %s\n", cli.Clean(strings.Join(overrides, ", ")))
 	}
 }
 
@@ -278,9 +279,9 @@ type ApplyOptions struct {
 // AddFlags registers the flags that set the options.
 func (o *ApplyOptions) AddFlags(cmd *cobra.Command) {
 	o.cmd = cmd
-	cmd.Flags().BoolVarP(&o.Yes, "yes", "y", false, "do not ask")
-	cmd.Flags().Int64Var(&o.CheckIndex, "check-index", 0, "refuse if the policy is not at this revision, as plan printed it")
-	cmd.Flags().StringVarP(&o.Comment, "comment", "m", "", "why, for the record")
+	cmd.Flags().BoolVarP(&o.Yes, "yes", "y", false, "skip the confirmation prompt")
+	cmd.Flags().Int64Var(&o.CheckIndex, "check-index", 0, `apply only if the policy is still at this revision, from "sluice policy plan"`)
+	cmd.Flags().StringVarP(&o.Comment, "comment", "m", "", "reason to record in the audit log")
 }
 
 func policyApplyCommand(a *command.App) *cobra.Command {
@@ -288,8 +289,8 @@ func policyApplyCommand(a *command.App) *cobra.Command {
 	var o ApplyOptions
 	cmd := &cobra.Command{
 		Use:   "apply -f FILE",
-		Short: "Put documents in force; on a terminal shows the plan and asks",
-		Long:  "Put documents in force. On a terminal the plan is shown first, and you are asked.\n\n" + filesHelp,
+		Short: "Apply policy documents; on a terminal, preview and confirm first",
+		Long:  "Apply policy documents. On a terminal, the command shows a preview and asks for confirmation.\n\n" + filesHelp,
 		Args:  command.OnlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			e, err := ReadEdit(a, cmd, files)
@@ -309,7 +310,7 @@ func policyDeleteCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "delete KIND/NAME",
 		Aliases: []string{"rm"},
-		Short:   "Take a document out of force; on a terminal shows the plan and asks",
+		Short:   "Delete a policy document; on a terminal, preview and confirm first",
 		Args:    command.Arguments("KIND/NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if kind, name, ok := strings.Cut(args[0], "/"); !ok || kind == "" || name == "" {

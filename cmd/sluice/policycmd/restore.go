@@ -19,7 +19,7 @@ import (
 func policyRestoreCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore",
-		Short: "Put the policy in force back into an etcd that has an older copy",
+		Short: "Write the current policy back to etcd, after etcd was restored from an older backup",
 		Long: "Put the policy in force back into etcd, after etcd was restored from an older copy.\n" +
 			"Nothing changes for the fleet. Any other change of policy does the same first.",
 		Args: cobra.NoArgs,

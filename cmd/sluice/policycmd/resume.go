@@ -49,5 +49,20 @@ func ExplainMissingOverride(ctx context.Context, c *client.Client, fleet *place.
 		}
 		return e.Hint("%s %s", r.Command, place.Arguments(*other))
 	}
+	if node := nodeInMaintenance(ctx, fleet, known); node != "" && !r.Power {
+		return workload.Errorf(workload.NotFound, "%s, but node %s is in maintenance", text, node).Hint("sluice node resume %s", node)
+	}
 	return workload.Errorf(workload.NotFound, "%s", text).Hint("sluice policy get override lists all overrides")
+}
+
+// nodeInMaintenance returns the first node of the scopes that is drained or blocked, or "" if there is none.
+func nodeInMaintenance(ctx context.Context, fleet *place.Fleet, scopes []config.Scope) string {
+	nodes, _ := fleet.Nodes(ctx) // Without the nodes, the error only lacks its hint.
+	for _, n := range nodes {
+		onNode := func(s config.Scope) bool { return string(s.Node) == n.GetId() }
+		if n.GetMaintenance() != nil && slices.ContainsFunc(scopes, onNode) {
+			return n.GetId()
+		}
+	}
+	return ""
 }

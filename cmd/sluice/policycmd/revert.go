@@ -17,7 +17,7 @@ func policyRevertCommand(a *command.App) *cobra.Command {
 	var o ApplyOptions
 	cmd := &cobra.Command{
 		Use:   "revert CHANGE",
-		Short: "Put a document back as it was before a change; on a terminal shows the plan and asks",
+		Short: "Revert a change to a policy document; on a terminal, preview and confirm first",
 		Long: "Put a document back as it was before a change, by the ID that `sluice audit list -o wide` shows.\n" +
 			"Later changes to the same document are undone too. The plan shows the differences.",
 		Example: "  sluice audit list Target --from 24h -o wide\n  sluice policy revert 1204.0",
@@ -50,7 +50,7 @@ func inverseEdit(ctx context.Context, a *command.App, id string) (Edit, string, 
 	kind, _, _ := strings.Cut(change.GetObject(), "/")
 	switch {
 	case kind == "" || kind[0] < 'A' || kind[0] > 'Z':
-		return Edit{}, "", workload.Errorf(workload.Invalid, "change %s is of %s, which is no document of policy", change.GetId(), change.GetObject())
+		return Edit{}, "", workload.Errorf(workload.Invalid, "change %s concerns %s, which is not a policy document", change.GetId(), change.GetObject())
 	case change.GetWhat() == "added":
 		return Edit{delete: []string{change.GetObject()}}, why, nil
 	case change.GetDocument() == "":

@@ -18,9 +18,10 @@ func targetHistoryCommand(a *command.App) *cobra.Command {
 	var days int64
 	var by TargetSpan
 	cmd := &cobra.Command{
-		Use:   "history TARGET",
-		Short: "Show a target's goal, result and cost by day and month",
-		Args:  command.Arguments("TARGET"),
+		Use:    "history TARGET",
+		Short:  "Show a target's goal, result and cost by day and month",
+		Args:   command.Arguments("TARGET"),
+		Hidden: true, // Help teaches `report targets`.
 		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			if err := by.Check(); err != nil {
 				return err
@@ -32,7 +33,7 @@ func targetHistoryCommand(a *command.App) *cobra.Command {
 			return by.Show(a, TargetDays(h.GetCurrency()), h)
 		}),
 	}
-	cmd.Flags().Int64Var(&days, "days", 0, "how many, up to today; 30 if not given")
+	cmd.Flags().Int64Var(&days, "days", 0, "number of days to show, ending today; default: 30")
 	by.AddFlag(cmd)
 	a.AddListFlags(cmd)
 	return cmd

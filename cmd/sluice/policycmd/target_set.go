@@ -49,25 +49,25 @@ func targetSetCommand(a *command.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return t.setTarget(a, cmd, args[0]) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&t.min, "min", "", "the least share or amount, such as 20%, 200kW or '16 GPUs'")
-	f.StringVar(&t.max, "max", "", "the greatest share or amount")
+	f.StringVar(&t.min, "min", "", "the minimum share or amount, such as 20%, 200kW or '16 GPUs'")
+	f.StringVar(&t.max, "max", "", "the maximum share or amount")
 	f.StringVar(&t.by, "by", "", "the day on which the share reaches --min, such as 2027-03-01; default: at once")
-	f.StringVar(&t.start, "start", "", "where the path to --by begins; default: the target's minimum today, or 0")
-	f.StringVar(&t.use, "use", "training", "training, mining, coin/NAME or tenant/NAME: the use that gets the share")
-	f.StringVar(&t.measure, "measure", "", "devices, power or revenue: the counted quantity; default devices, or power for watts and the cap")
-	f.StringVar(&t.total, "total", "", "gpus, asics, devices or cap: the total of the share; default: the GPUs, or the power of all work")
-	f.StringVar(&t.per, "per", "", "day, month or year: keep the mean of that period, in its cheapest hours; default: every instant")
-	f.StringVar(&t.of, "of", "", "owned or active: all devices that can work, or those at work; default owned for devices")
+	f.StringVar(&t.start, "start", "", "share at which the gradual change of --by starts; default: the target's current minimum, or 0")
+	f.StringVar(&t.use, "use", "training", `use that gets the share: "training" (AI jobs), mining, coin/NAME or tenant/NAME`)
+	f.StringVar(&t.measure, "measure", "", "what the target counts: devices, power or revenue; default: devices, or power for amounts in watts and --total cap")
+	f.StringVar(&t.total, "total", "", "what the percentage refers to: gpus, asics, devices or cap; default: the GPUs, or the power of all work")
+	f.StringVar(&t.per, "per", "", "meet the target on average over each day, month or year, using the cheapest hours; default: at all times")
+	f.StringVar(&t.of, "of", "", `devices that the percentage refers to: "owned" (all that can work; the default) or "active" (those that are running)`)
 	f.StringVar(&t.site, "site", "", "only this site")
 	f.StringVar(&t.hall, "hall", "", "only this hall of --site")
 	f.StringVar(&t.model, "model", "", "only devices of this model")
-	f.StringVar(&t.from, "from", "", "the first day; default today")
+	f.StringVar(&t.from, "from", "", "the first day; default: today")
 	f.StringVar(&t.until, "until", "", "the last day; default: no end")
-	f.IntVar(&t.tier, "tier", 0, "its rank when targets conflict: the highest tier yields first; default 3")
+	f.IntVar(&t.tier, "tier", 0, "priority when targets conflict: the lower number wins; default 3")
 	f.BoolVar(&t.replace, "replace", false, "replace the whole target of that name")
 	f.BoolVar(&t.dryRun, "dry-run", false, "show the cost, and change nothing")
-	f.StringVar(&t.demand, "demand", "", "show the cost with more work than today's jobs, such as '200 GPU-h/day at 1.50 USD', and change nothing")
-	f.Int64Var(&t.days, "days", 0, "show the cost of each of this many days, and change nothing; for --demand the default is up to --by, or 30")
+	f.StringVar(&t.demand, "demand", "", "show the cost with this demand on top of the current jobs, such as '200 GPU-h/day at 1.50 USD', and change nothing")
+	f.Int64Var(&t.days, "days", 0, "preview the daily cost for this many days, and change nothing; default: with --demand: until --by, or 30")
 	t.AddFlags(cmd)
 	return cmd
 }
@@ -77,7 +77,7 @@ func (t targetFlags) setTarget(a *command.App, cmd *cobra.Command, name string) 
 	a.ExtendTimeout(cmd, command.SimulationTimeout) // The timeout must be set before the client first connects.
 	switch {
 	case !workload.ValidName(name):
-		return cli.Usagef("%q is not a name of 1 to 63 of a-z, 0-9 and -", name)
+		return cli.Usagef("%q is not a name of 1 to 63 lower-case letters, digits or hyphens", name)
 	case t.by == "" && cmd.Flags().Changed("start"):
 		return cli.Usagef("--start needs --by")
 	case cmd.Flags().Changed("days") && t.days <= 0:
@@ -153,7 +153,7 @@ func (t targetFlags) buildTarget() (*config.Target, error) {
 	case t.min == "" && t.max == "":
 		return nil, cli.Usagef("a target needs --min or --max").Hint("--min 20%% keeps a fifth of the GPUs on jobs")
 	case t.min == "" && t.by != "":
-		return nil, cli.Usagef("--by needs --min").Hint("--from gives the first day of a --max")
+		return nil, cli.Usagef("--by needs --min").Hint("use --from to set the day on which --max starts to apply")
 	case !slices.Contains([]string{"", "devices", "power", "revenue"}, t.measure):
 		return nil, cli.Usagef("--measure %q is not devices, power or revenue", t.measure)
 	case target.Of != "owned" && target.Of != "active":

@@ -78,8 +78,8 @@ func auditListCommand(a *command.App) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&req.Actor, "person", "", "author of the change: a person, node/NAME or server/NAME")
 	f.StringVar(&req.Tenant, "tenant", "", "only the jobs, services, secrets, tokens and documents of this tenant")
-	f.StringVar(&from, "from", "", "changes since then")
-	f.StringVar(&to, "to", "", "changes until then; a day is included")
+	f.StringVar(&from, "from", "", "only changes since this day or time")
+	f.StringVar(&to, "to", "", "only changes up to and including this day or time")
 	f.Int64Var(&req.Limit, "limit", 100, "maximum number of entries")
 	a.AddListFlags(cmd)
 	return cmd
@@ -103,7 +103,7 @@ func parseTime(a *command.App, flag, text string, addDays int) (int64, error) {
 	}
 	t, err := time.ParseInLocation(time.DateOnly, text, zone)
 	if err != nil {
-		return 0, cli.Usagef("--%s: %q is no day, instant or length of time", flag, text).Hint("such as 2026-11-03, 2026-11-03T14:00:00Z or 24h")
+		return 0, cli.Usagef("--%s: %q is not a date, timestamp or duration", flag, text).Hint("for example, 2026-11-03, 2026-11-03T14:00:00Z or 24h")
 	}
 	return t.AddDate(0, 0, addDays).UnixMilli(), nil
 }
@@ -164,7 +164,7 @@ func truncate(s string) string {
 func auditHeadCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "head",
-		Short: "Print the signed head of the history, to be kept elsewhere",
+		Short: "Print the signed hash of the newest history entry, to detect tampering later",
 		Long: "Print the signed head of the history, which names the newest entry by its hash.\n" +
 			"Keep it outside the cluster. `sluice audit verify --head FILE` later proves that\n" +
 			"no earlier entry was altered or removed, even by the servers' administrators.",

@@ -25,10 +25,10 @@ func reportCallsCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ListCallsRequest{}
 	cmd := &cobra.Command{
 		Use:   "calls",
-		Short: "List the calls, bans, least draws, shares, caps, ramps and quotas that held on some days",
-		Long: "List the calls, bans, least draws, shares, caps, ramps and quotas that held on some days, the oldest first.\n" +
-			"A cap, ramp or share has a row for each month, a quota one for each period. \"sluice report call ID\"\n" +
-			"proves one of them.",
+		Short: "List past curtailments, mining bans and other power rules",
+		Long: "List the curtailments, mining bans, minimum draws, shares, power caps, ramps and\n" +
+			"quotas of a period, the oldest first. A cap, ramp or share has a row for each\n" +
+			"month, a quota one for each period. \"sluice report call ID\" proves one of them.",
 		Example: "  sluice report calls --from 2026-11 --site north",
 		Args:    command.Arguments(),
 		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
@@ -43,7 +43,7 @@ func reportCallsCommand(a *command.App) *cobra.Command {
 		}),
 	}
 	addPeriodFlags(cmd.Flags(), &req.From, &req.To)
-	cmd.Flags().StringVar(&req.Site, "site", "", "those of one site alone")
+	cmd.Flags().StringVar(&req.Site, "site", "", "only this site")
 	a.AddListFlags(cmd)
 	return cmd
 }
@@ -89,11 +89,13 @@ func reportCallCommand(a *command.App) *cobra.Command {
 	var every time.Duration
 	cmd := &cobra.Command{
 		Use:   "call ID",
-		Short: "Write the signed proof of a call, ban, least draw, share, cap, ramp or quota",
-		Long: "Write the signed proof of a call, ban, least draw, share, cap, ramp or quota: the order and its source, the\n" +
-			"baseline, the draw against the bound, the time until the draw was down, the energy left undrawn\n" +
-			"and the pay. The file is CSV, and openssl checks its signature: see power/curtailment.md.\n\n" +
-			"ID is one of \"sluice report calls\", or the name of a document for its newest call.",
+		Short: "Write signed proof of how a site followed a curtailment or another power rule",
+		Long: "Write the signed proof of a curtailment, ban, minimum draw, share, power cap,\n" +
+			"ramp or quota: the rule and its source, the baseline, the draw against the power\n" +
+			"cap, the time until the draw was down, the energy saved and the revenue. The\n" +
+			"file is CSV, and openssl checks its signature: see power/curtailment.md.\n\n" +
+			"ID is one of \"sluice report calls\", or the name of a document for its newest\n" +
+			"curtailment.",
 		Example: "  sluice report call curtail-north --every 5m > proof.csv",
 		Args:    command.Arguments("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -101,7 +103,7 @@ func reportCallCommand(a *command.App) *cobra.Command {
 				return cli.Usagef("--every: a row lasts 1m, 5m, 15m, 30m or 1h")
 			}
 			if a.View.Format == "xlsx" {
-				return cli.Usagef("a proof is CSV, since its signature is over these bytes").Hint("leave -o out; spreadsheets open the file")
+				return cli.Usagef("a proof is CSV only, because its signature covers the exact file").Hint("leave -o out; spreadsheets open the file")
 			}
 			c, err := a.Connect()
 			if err != nil {
@@ -121,14 +123,14 @@ func reportCallCommand(a *command.App) *cobra.Command {
 			return nil
 		},
 	}
-	command.DurationVar(cmd.Flags(), &every, "every", 15*time.Minute, "the length of a row: 1m, 5m, 15m, 30m or 1h")
+	command.DurationVar(cmd.Flags(), &every, "every", 15*time.Minute, "time that each row covers: 1m, 5m, 15m, 30m or 1h")
 	return cmd
 }
 
 // showQuarterHours implements `report energy --by quarter`, which lists energy per 15 minutes. The accounts
 // are hourly, so it reads the recorded power instead, which is kept by site and hall and has no money.
 func showQuarterHours(ctx context.Context, a *command.App, query *sluicev1.GetBooksRequest) error {
-	const hint = "the books have all other keys, and the money, by the hour"
+	const hint = "use --by hour for other keys and for money"
 	req := &sluicev1.GetQuartersRequest{From: query.GetFrom(), To: query.GetTo(), Halls: slices.Contains(query.GetBy(), "hall")}
 	for _, key := range query.GetBy() {
 		if !slices.Contains([]string{"quarter", "site", "hall"}, key) {
@@ -139,12 +141,12 @@ func showQuarterHours(ctx context.Context, a *command.App, query *sluicev1.GetBo
 		key, value, _ := strings.Cut(where, "=")
 		field := map[string]*string{"site": &req.Site, "hall": &req.Hall}[key]
 		if field == nil || value == "" || *field != "" {
-			return cli.Usagef("--where: quarters are chosen by one site=NAME and one hall=NAME, not by %.80q", where).Hint(hint)
+			return cli.Usagef("--where: quarter-hours can be filtered by one site=NAME and one hall=NAME, not by %.80q", where).Hint(hint)
 		}
 		*field = value
 	}
 	if a.View.Format == "focus" {
-		return cli.Usagef("-o focus needs money, which quarters do not have").Hint(hint)
+		return cli.Usagef("-o focus needs costs, and --by quarter reports only power").Hint(hint)
 	}
 	c, err := a.Connect()
 	if err != nil {

@@ -95,7 +95,7 @@ func reportCloseCommand(a *command.App) *cobra.Command {
 			})
 		}),
 	}
-	cmd.Flags().StringVar(&req.Note, "note", "", "note for the record")
-	cmd.Flags().BoolVar(&req.Unpriced, "unpriced", false, "close it though a price is missing")
+	cmd.Flags().StringVar(&req.Note, "note", "", "reason to record in the audit log")
+	cmd.Flags().BoolVar(&req.Unpriced, "unpriced", false, "close the month even if a price is missing")
 	return cmd
 }

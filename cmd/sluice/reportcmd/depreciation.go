@@ -15,7 +15,7 @@ var (
 
 // serverLacksDepreciation is the error for an older server, which ignores the request's field.
 func serverLacksDepreciation() error {
-	return workload.Errorf(workload.Conflict, "--depreciation: this server is too old to reckon it").Hint("upgrade the servers, or leave the flag out")
+	return workload.Errorf(workload.Conflict, "--depreciation: this server is too old to calculate depreciation").Hint("upgrade the servers, or leave the flag out")
 }
 
 // warnOfModelsWithoutPrice also warns beside a CSV file, whose zeros would look like free hardware.

@@ -16,7 +16,7 @@ import (
 func writeFocusCSV(ctx context.Context, a *command.App, c *client.Client, r reportDefinition, req *sluicev1.GetBooksRequest) error {
 	f, has := export.Focuses[r.name]
 	if !has {
-		return cli.Usagef("-o focus is for the reports tenants and energy, which have charges")
+		return cli.Usagef("-o focus works only with sluice report tenants and sluice report energy")
 	}
 	req.By = f.By()
 	req.Where = export.ExcludeSimulated(req.Where)

@@ -43,7 +43,7 @@ func reportInvoiceCommand(a *command.App) *cobra.Command {
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if site == "" {
-				return cli.Usagef("--site NAME says whose invoice it is").Hint("sluice site list")
+				return cli.Usagef("--site is missing: name the site that the invoice is for").Hint("sluice site list")
 			}
 			if (in.kwh == "") == (in.readings == "") {
 				return cli.Usagef("give the invoice's energy with --kwh, or --readings FILE")
@@ -76,21 +76,21 @@ func reportInvoiceCommand(a *command.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&site, "site", "", "the site that it is for")
-	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
-	f.StringVar(&req.To, "to", "", "last day, month or year; default the period that --from names")
-	f.StringVar(&in.kwh, "kwh", "", "energy on the invoice")
-	f.StringVar(&in.amount, "amount", "", "money on the invoice, without taxes that the tariff omits")
+	f.StringVar(&site, "site", "", "site that the invoice is for")
+	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default: this month")
+	f.StringVar(&req.To, "to", "", "last day, month or year; default: the end of the --from period")
+	f.StringVar(&in.kwh, "kwh", "", "energy on the invoice, in kWh")
+	f.StringVar(&in.amount, "amount", "", "total of the invoice, without taxes that the tariff omits")
 	f.StringVar(&in.readings, "readings", "", "file with the supplier's readings: CSV, JSON, Excel, NEM12 or Green Button")
 	f.StringVar(&in.readOptions.Unit, "unit", "", "Wh|kWh|MWh|W|kW|MW: unit of the readings, if the file does not name it")
 	f.StringVar(&in.readOptions.Values, "values", "", "interval|cumulative: whether a reading is of its interval, or a running total")
 	f.StringArrayVar(&in.readOptions.Columns, "column", nil, "the column with the readings, or a part of its name; repeat it to add meters up")
-	f.StringArrayVar(&in.where, "where", nil, "COLUMN=VALUE: the rows that count; repeat a column to add its values' rows up")
-	f.StringVar(&in.readOptions.Hours, "hours", "", "clock|counted: how hours are numbered when the clocks change")
-	f.StringVar(&in.readOptions.Dates, "dates", "", "day-first|month-first: the order in 01/02/2026")
+	f.StringArrayVar(&in.where, "where", nil, "COLUMN=VALUE: read only the matching rows; repeat it with several values to add them up")
+	f.StringVar(&in.readOptions.Hours, "hours", "", "clock|counted: how hours are numbered when daylight saving time starts or ends")
+	f.StringVar(&in.readOptions.Dates, "dates", "", "day-first|month-first: how to read a date such as 01/02/2026")
 	f.StringVar(&in.readOptions.Decimal, "decimal", "", "comma|point: the decimal mark")
-	f.StringVar(&in.readOptions.Zone, "zone", "", "the zone of times that name none, such as Europe/Berlin")
-	f.StringVar(&in.readOptions.Times, "times", "", "start|end: whether times begin or end their interval")
+	f.StringVar(&in.readOptions.Zone, "zone", "", "time zone for timestamps without one, such as Europe/Berlin")
+	f.StringVar(&in.readOptions.Times, "times", "", "start|end: whether a timestamp marks the start or the end of its interval")
 	a.AddListFlags(cmd)
 	return cmd
 }
@@ -132,7 +132,7 @@ func (in *supplierInvoice) compareWithBooks(m *sluicev1.Books, flags tabular.Fla
 		return nil, nil, err
 	}
 	if unmatched.Readings > 0 {
-		notes = append(notes, fmt.Sprintf("%d readings are of other days, or of hours that the books have nothing of", unmatched.Readings))
+		notes = append(notes, fmt.Sprintf("%d readings lie outside the period, or in hours that the books lack", unmatched.Readings))
 	}
 	if unmatched.Hours > 0 {
 		notes = append(notes, fmt.Sprintf("the own meter is without %s that the readings lack", display.Count(int64(unmatched.Hours), "hour")))

@@ -28,8 +28,9 @@ func reportJournalCommand(a *command.App) *cobra.Command {
 			"and site, whose debits and credits are equal, and one for each closed month that it corrects.\n" +
 			"Simulated devices are left out, unless --where kind=simulated asks for them alone, to try it.\n\n" +
 			"--account KEY=ACCOUNT says where amounts go. Keys: " + strings.Join(export.AccountKeys(), ", ") + ".\n" +
-			"Xero and DATEV want the codes of your accounts, so there each that has an amount has to be named.\n" +
-			"Xero also needs your name for the rate without tax, and a tracking category with an option for each site.",
+			"Xero and DATEV need your account codes, so give --account for each key that has\n" +
+			"an amount. Xero also needs your name for the rate without tax, and a tracking\n" +
+			"category with an option for each site.",
 		Example: "  sluice report journal --from 2026-11 --for xero --tax-rate 'No VAT' --account mining=260,energy=445,clearing=877\n" +
 			"  sluice report journal --from 2026-11 --for datev --consultant 29098 --client 55003 --account mining=8200,energy=4240,clearing=1590",
 		Args: command.Arguments(),
@@ -40,7 +41,7 @@ func reportJournalCommand(a *command.App) *cobra.Command {
 			}
 			for _, only := range [][2]string{{"tax-rate", "xero"}, {"tracking", "xero"}, {"consultant", "datev"}, {"client", "datev"}, {"first-month", "datev"}, {"rate", "datev"}} {
 				if cmd.Flags().Changed(only[0]) && form != only[1] {
-					return cli.Usagef("--%s is for --for %s", only[0], only[1])
+					return cli.Usagef("--%s needs --for %s", only[0], only[1])
 				}
 			}
 			for key := range names.Accounts {
@@ -80,14 +81,14 @@ func reportJournalCommand(a *command.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&form, "for", "quickbooks", "the program that imports it: quickbooks, xero or datev")
-	f.StringVar(&req.From, "from", "", "first month or year: 2026-11 or 2026; default this month")
-	f.StringVar(&req.To, "to", "", "last month or year; default the period that --from names")
+	f.StringVar(&req.From, "from", "", "first month or year: 2026-11 or 2026; default: this month")
+	f.StringVar(&req.To, "to", "", "last month or year; default: the end of the --from period")
 	f.StringArrayVar(&req.Where, "where", nil, "only rows with this value, such as entity=NAME; repeat for more")
-	f.StringToStringVar(&names.Accounts, "account", nil, "account of an amount, such as energy=6100; repeat for more")
+	f.StringToStringVar(&names.Accounts, "account", nil, "your account code for a kind of amount, such as energy=6100; repeat for more")
 	f.StringVar(&names.TaxRate, "tax-rate", "Tax Exempt", "Xero: the rate without tax, as your tax settings call it")
 	f.StringVar(&names.Tracking, "tracking", "Site", "Xero: your tracking category for sites; '' for none")
-	f.Int64Var(&datev.Consultant, "consultant", 0, "DATEV: the Beraternummer")
-	f.Int64Var(&datev.Client, "client", 0, "DATEV: the Mandantennummer")
+	f.Int64Var(&datev.Consultant, "consultant", 0, "DATEV: your tax adviser's number (Beraternummer)")
+	f.Int64Var(&datev.Client, "client", 0, "DATEV: your client number (Mandantennummer)")
 	f.Int64Var(&datev.FirstMonth, "first-month", 1, "DATEV: the month in which the fiscal year begins")
 	f.StringVar(&datev.Rate, "rate", "", "DATEV: the price of 1 EUR, if the books are in another currency")
 	return cmd
@@ -101,7 +102,7 @@ func requirePriced(m *sluicev1.Books) error {
 		return nil
 	}
 	return workload.Errorf(workload.Conflict, "a price is still missing for %s", strings.TrimPrefix(output.DescribeUnpriced(t.GetUnpricedWh(), describeUnpricedMining(t.GetUnpricedMiningMs(), m.GetUnpricedCoins())), ", without ")).
-		Hint("`sluice doctor` names the feed; take other months meanwhile")
+		Hint("`sluice doctor` shows which feed lacks the price; until then, export other months")
 }
 
 // printJournalNotes warns on standard error if the exported journal is empty, or if its last month is

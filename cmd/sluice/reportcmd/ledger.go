@@ -23,7 +23,7 @@ const verifyTimeout = time.Hour
 func LedgerCommand(a *command.App) *cobra.Command {
 	verify := &cobra.Command{
 		Use:   "verify",
-		Short: "Recompute the ledger from the history and check the chain of hashes",
+		Short: "Recompute the books from the history and check the chain of hashes",
 		Args:  command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			a.ExtendTimeout(cmd, verifyTimeout)
@@ -41,7 +41,7 @@ func LedgerCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			if !v.GetOk() {
-				return &cli.Exit{Code: cli.ExitFailed, Err: errors.New("the ledger does not agree with the history: " + v.GetText())}
+				return &cli.Exit{Code: cli.ExitFailed, Err: errors.New("the books do not agree with the history: " + v.GetText())}
 			}
 			return nil
 		},

@@ -30,7 +30,7 @@ const maxImportSize = 3 << 20
 
 // PaymentCommand returns the command `sluice payment`.
 func PaymentCommand(a *command.App) *cobra.Command {
-	cmd := a.WithClientFlags(command.Noun("payment", "Keep account of the coins that come in", paymentImportCommand(a), paymentImportsCommand(a), paymentUndoCommand(a), paymentListCommand(a), paymentBalancesCommand(a)))
+	cmd := a.WithClientFlags(command.Noun("payment", "Import and list the coins received from mining", paymentImportCommand(a), paymentImportsCommand(a), paymentUndoCommand(a), paymentListCommand(a), paymentBalancesCommand(a)))
 	cmd.PersistentFlags().Lookup("output").Usage = strings.Join(append(output.Formats, "xlsx", "koinly", "cointracking"), "|") + " (SLUICE_FORMAT)"
 	cmd.PersistentPreRunE = func(*cobra.Command, []string) error {
 		if a.View.Format != "xlsx" && export.CoinTaxes[a.View.Format] == nil {
@@ -54,11 +54,11 @@ func paymentImportCommand(a *command.App) *cobra.Command {
 			"wallet and its pool list is recognised by its transaction.\n\n" +
 			"sluice payment undo takes an import back. --replace undoes and repeats it in one\n" +
 			"step.",
-		Example: "  sluice payment import payouts.csv --pool example-btc --check",
+		Example: "  sluice payment import payouts.csv --pool example-btc --dry-run",
 		Args:    command.Arguments("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if export.CoinTaxes[a.View.Format] != nil {
-				return cli.Usagef("-o %s is for sluice payment list", a.View.Format)
+				return cli.Usagef("-o %s works only with sluice payment list", a.View.Format)
 			}
 			data, err := os.ReadFile(args[0])
 			if err != nil {
@@ -98,21 +98,21 @@ func paymentImportCommand(a *command.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.Pool, "pool", "", "the Pool that paid, where the coin has several")
-	f.StringVar(&req.Wallet, "wallet", "", "the Wallet that they arrived in, where the file has no address")
+	f.StringVar(&req.Wallet, "wallet", "", "the Wallet that received the coins, if the file has no address")
 	f.StringVar(&req.Coin, "coin", "", "the coin, if neither the file nor the pool names it")
-	f.StringVar(&req.Zone, "zone", "", "the zone of times that name none, such as Europe/Berlin")
-	f.StringVar(&req.Amount, "amount", "", "the column of the amounts, where several may be meant")
+	f.StringVar(&req.Zone, "zone", "", "time zone for timestamps without one, such as Europe/Berlin")
+	f.StringVar(&req.Amount, "amount", "", "the column with the amounts, if the file has several candidates")
 	f.StringVar(&req.Dates, "dates", "", "day-first, month-first or year-first, if the rows are ambiguous")
 	f.StringVar(&req.Encoding, "encoding", "", "the file's code page, such as gb18030, if it cannot be detected")
-	f.StringArrayVar(&req.Where, "where", nil, "COLUMN=VALUE: the rows that count; may be given again")
+	f.StringArrayVar(&req.Where, "where", nil, "COLUMN=VALUE: read only the matching rows; may be repeated")
 	f.StringVar(&req.Entity, "entity", "", "the legal entity that owns the coins, if the sites have several")
-	f.StringArrayVar(&req.Income, "income", nil, "a word that marks mined coins in the file, or all for a pool's list of withdrawals; may be given again")
-	f.StringArrayVar(&req.NoIncome, "no-income", nil, "a word that marks rows without income; may be given again")
+	f.StringArrayVar(&req.Income, "income", nil, "a word that marks mined coins in the file, or all for a pool's list of withdrawals; may be repeated")
+	f.StringArrayVar(&req.NoIncome, "no-income", nil, "a word that marks rows to skip, because they are not mining revenue; may be repeated")
 	f.StringVar(&req.Kind, "kind", "", "credited|paid: whether the rows are a pool's credits or payouts, if the file does not show it")
 	f.StringVar(&req.Alike, "alike", "", "same|separate: whether payments that resemble booked ones are duplicates")
 	f.StringVar(&req.Replace, "replace", "", "the import that this file replaces")
-	f.BoolVar(&req.Large, "large", false, "book an implausibly large amount")
-	f.BoolVar(&req.Check, "check", false, "show the payments, and book nothing")
+	f.BoolVar(&req.Large, "large", false, "accept amounts that look implausibly large")
+	f.BoolVar(&req.Check, "check", false, "preview the payments without importing them")
 	a.AddListFlags(cmd)
 	return cmd
 }
@@ -121,7 +121,7 @@ func paymentListCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ListPaymentsRequest{}
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List received coins as lots, next to the mined amounts",
+		Short: "List received coins as tax lots, next to the mined amounts",
 		Long: "List received coins as lots: time, units, fair value and its source, transaction,\n" +
 			"wallet and legal entity. The mined amount of each coin is shown next to them.\n\n" +
 			"-o koinly and -o cointracking write the files that these programs import. The\n" +
@@ -144,8 +144,8 @@ func paymentListCommand(a *command.App) *cobra.Command {
 
 func addPaymentFilters(cmd *cobra.Command, req *sluicev1.ListPaymentsRequest) {
 	f := cmd.Flags()
-	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
-	f.StringVar(&req.To, "to", "", "last day, month or year; default the period that --from names")
+	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default: this month")
+	f.StringVar(&req.To, "to", "", "last day, month or year; default: the end of the --from period")
 	f.StringVar(&req.Coin, "coin", "", "only this coin")
 }
 

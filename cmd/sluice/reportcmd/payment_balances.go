@@ -30,7 +30,7 @@ func paymentBalancesCommand(a *command.App) *cobra.Command {
 		Args:    command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if export.CoinTaxes[a.View.Format] != nil {
-				return cli.Usagef("-o %s is for sluice payment list", a.View.Format)
+				return cli.Usagef("-o %s works only with sluice payment list", a.View.Format)
 			}
 			c, err := a.Connect()
 			if err != nil {

@@ -69,11 +69,11 @@ func paymentUndoCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.UndoImportRequest{}
 	cmd := &cobra.Command{
 		Use:   "undo IMPORT",
-		Short: "Take an import back: its payments leave the lists, the values and the exports",
+		Short: "Undo an import, and remove its payments from reports and exports",
 		Long: "Undo an import: its payments leave the lists, the values and the exports. A\n" +
 			"payment stays if another import contains it too. sluice payment imports still\n" +
 			"lists the import, and you can import its file again.",
-		Example: "  sluice payment undo 3f9a1c07d2 --because 'amounts were satoshis'",
+		Example: "  sluice payment undo 3f9a1c07d2 --reason 'amounts were satoshis'",
 		Args:    command.Arguments("IMPORT"),
 		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			req.Id = args[0]
@@ -89,6 +89,6 @@ func paymentUndoCommand(a *command.App) *cobra.Command {
 			})
 		}),
 	}
-	cmd.Flags().StringVar(&req.Because, "because", "", "why, for the record")
+	cmd.Flags().StringVar(&req.Because, "because", "", "reason to record in the audit log")
 	return cmd
 }

@@ -76,13 +76,13 @@ var (
 )
 
 var reports = []reportDefinition{
-	{name: "pnl", short: "Income and costs, from revenue to net", by: "month", allowsDepreciation: true,
+	{name: "pnl", short: "Report profit and loss, from revenue to net", by: "month", allowsDepreciation: true,
 		figures: []figure{miningRevenue, trainingRevenue, gridRevenue, allRevenue, energyCost, peakCharges, allNet, unpricedEnergy, unpricedMiningHours, customerRevenue, internalRevenue, externalNet}},
-	{name: "energy", short: "Energy and its cost", by: "site", allowsQuarterHours: true, figures: []figure{deviceHours, energyDrawn, energyCost, peakCharges, unpricedEnergy, estimatedEnergy}},
-	{name: "coins", short: "Income of each coin", by: "coin", where: []string{"use=mining"}, figures: []figure{deviceHours, energyDrawn, miningRevenue, energyCost, allNet, unpricedMiningHours}},
-	{name: "tenants", short: "Usage and charges of each tenant's jobs", by: "tenant", where: []string{"use=training"},
+	{name: "energy", short: "Report energy use and its cost", by: "site", allowsQuarterHours: true, figures: []figure{deviceHours, energyDrawn, energyCost, peakCharges, unpricedEnergy, estimatedEnergy}},
+	{name: "coins", short: "Report the revenue of each coin", by: "coin", where: []string{"use=mining"}, figures: []figure{deviceHours, energyDrawn, miningRevenue, energyCost, allNet, unpricedMiningHours}},
+	{name: "tenants", short: "Report the usage and charges of each tenant's jobs", by: "tenant", where: []string{"use=training"},
 		figures: []figure{deviceHours, energyDrawn, trainingRevenue, energyCost, allNet, lostWork, lostMoney, customerRevenue, internalRevenue}},
-	{name: "corrections", short: "Corrections to the books from corrected prices and late reports", by: "day,site,corrects", where: []string{"entry=correction"}, figures: []figure{miningRevenue, energyCost, allNet, trainingRevenue, peakCharges}},
+	{name: "corrections", short: "List corrections to the books from corrected prices and late reports", by: "day,site,corrects", where: []string{"entry=correction"}, figures: []figure{miningRevenue, energyCost, allNet, trainingRevenue, peakCharges}},
 	{name: "breakeven", short: "Show the highest power price at which mining pays", by: "site,hall,model", where: []string{"use=mining"}, figures: []figure{energyDrawn, miningRevenue, energyCost}, ratioColumns: breakEvenColumns},
 }
 
@@ -103,7 +103,7 @@ func Command(a *command.App) *cobra.Command {
 			return a.CheckView()
 		}
 		if a.OutTTY {
-			return cli.Usagef("a workbook is nothing for a terminal").Hint("write it to a file: > report.xlsx")
+			return cli.Usagef("an Excel workbook cannot be printed to a terminal").Hint("write it to a file: > report.xlsx")
 		}
 		return nil
 	}
@@ -147,12 +147,13 @@ func standardReportCommand(a *command.App, r reportDefinition) *cobra.Command {
 		},
 	}
 	if r.allowsQuarterHours {
-		cmd.Long += "\n\n--by quarter gives settlement periods: the measured draw and the bound of each site for every\n" +
-			"15 minutes that are over, or with --by hall,quarter of each hall."
+		cmd.Long += "\n\n--by quarter gives settlement periods: the measured draw and the power cap of\n" +
+			"each site for every 15 minutes that are over, or with --by hall,quarter of each\n" +
+			"hall."
 	}
 	f := cmd.Flags()
-	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
-	f.StringVar(&req.To, "to", "", "last day, month or year; default the period that --from names")
+	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default: this month")
+	f.StringVar(&req.To, "to", "", "last day, month or year; default: the end of the --from period")
 	f.StringSliceVar(&req.By, "by", strings.Split(r.by, ","), "keys that group the rows")
 	f.StringArrayVar(&req.Where, "where", nil, "only rows with this value, such as site=bratsk-1; repeat for more")
 	f.BoolVar(&req.Known, "known", false, "show closed months as they are known now, with their later corrections")
@@ -282,9 +283,9 @@ func reportTargetsCommand(a *command.App) *cobra.Command {
 	var by policycmd.TargetSpan
 	cmd := &cobra.Command{
 		Use:   "targets",
-		Short: "Goal, result and cost of the targets, by day and month",
-		Long: "Goal, result and cost of the targets, by day and month: the last 30 days\n" +
-			"unless --from or --to says otherwise. Targets that were taken back count as well.",
+		Short: "Report each target's goal, result and cost, by day and month",
+		Long: "Goal, result and cost of the targets, by day and month: the last 30 days unless\n" +
+			"--from or --to says otherwise. Deleted targets are included.",
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			within, err := dayFilter(from, to)
@@ -330,7 +331,7 @@ func reportTargetsCommand(a *command.App) *cobra.Command {
 	}
 	by.AddFlag(cmd)
 	cmd.Flags().StringVar(&from, "from", "", "first day, month or year")
-	cmd.Flags().StringVar(&to, "to", "", "last day, month or year; default the period that --from names")
+	cmd.Flags().StringVar(&to, "to", "", "last day, month or year; default: the end of the --from period")
 	a.AddListFlags(cmd)
 	return cmd
 }
@@ -341,7 +342,7 @@ func dayFilter(from, to string) (func(day string) bool, error) {
 	for flag, text := range map[string]string{"from": from, "to": to} { // The map's random order is harmless, since both flags must be valid.
 		layout := time.DateOnly[:min(len(text), len(time.DateOnly))]
 		if _, err := time.Parse(layout, text); err != nil || !slices.Contains([]int{0, len("2006"), len("2006-01"), len(time.DateOnly)}, len(text)) {
-			return nil, cli.Usagef("--%s: %q is no day, month or year", flag, text).Hint("write 2026-11-03, 2026-11 or 2026")
+			return nil, cli.Usagef("--%s: %q is not a day, month or year", flag, text).Hint("write 2026-11-03, 2026-11 or 2026")
 		}
 	}
 	if to == "" {

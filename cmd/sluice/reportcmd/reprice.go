@@ -23,7 +23,7 @@ func reportRepriceCommand(a *command.App) *cobra.Command {
 			"The leader prices these days again and books the differences as corrections. In an\n" +
 			"open month they go to their own days; for a closed month they go to today. Hours\n" +
 			"without a price in the files stay unchanged.",
-		Example: "  sluice report reprice --from 2026-11 --site bratsk-1 --because 'network fee had a zero too many'",
+		Example: "  sluice report reprice --from 2026-11 --site bratsk-1 --reason 'network fee had a zero too many'",
 		Args:    command.Arguments(),
 		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			m, err := c.Reprice(cmd.Context(), req)
@@ -40,10 +40,10 @@ func reportRepriceCommand(a *command.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026")
-	f.StringVar(&req.To, "to", "", "last day, month or year; default up to now")
+	f.StringVar(&req.To, "to", "", "last day, month or year; default: up to now")
 	f.StringArrayVar(&req.Sites, "site", nil, "a site whose energy and charges are repriced; repeat for more")
 	f.StringArrayVar(&req.Coins, "coin", nil, "a coin whose mining and payments are repriced; repeat for more")
-	f.StringVar(&req.Tariff, "tariff", "", "the Tariff of these days, if the sites now use another")
-	f.StringVar(&req.Because, "because", "", "why, for the record")
+	f.StringVar(&req.Tariff, "tariff", "", "the Tariff that applied on those days, if the sites now use another")
+	f.StringVar(&req.Because, "because", "", "reason to record in the audit log")
 	return cmd
 }

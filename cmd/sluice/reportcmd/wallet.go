@@ -37,7 +37,7 @@ func WalletCommand(a *command.App) *cobra.Command {
 func walletKeygenCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "keygen FILE",
-		Short: "Make a payout key: FILE gets the private half, and the public one is printed",
+		Short: "Create a payout key: write the private key to FILE, and print the public key",
 		Args:  command.Arguments("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			private, public, err := payout.NewKey()
@@ -46,7 +46,7 @@ func walletKeygenCommand(a *command.App) *cobra.Command {
 			}
 			f, err := os.OpenFile(args[0], os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 			if errors.Is(err, os.ErrExist) {
-				return workload.Errorf(workload.Conflict, "%s is there already, and a key that is lost cannot be made again", args[0]).Hint("give another name")
+				return workload.Errorf(workload.Conflict, "%s already exists; overwriting it would destroy the key", args[0]).Hint("give another name")
 			}
 			if err != nil {
 				return workload.Errorf(workload.Invalid, "%w", err)
@@ -94,8 +94,8 @@ func walletSignCommand(a *command.App) *cobra.Command {
 	f.policy.Add(cmd)
 	cmd.Flags().StringVar(&f.key, "key", "", "file with the private key")
 	cmd.Flags().StringVar(&f.oldKey, "old-key", "", "file with the current private key")
-	cmd.Flags().BoolVar(&f.oldKeyLost, "lost", false, "the current private key is lost")
-	cmd.Flags().BoolVar(&f.withoutMiners, "without-miners", false, "sign as older releases do, for a cluster that still has their servers or agents")
+	cmd.Flags().BoolVar(&f.oldKeyLost, "lost", false, "change the payout key without --old-key, because that key is lost")
+	cmd.Flags().BoolVar(&f.withoutMiners, "without-miners", false, "leave the miners out of the signature, for a cluster with older servers or agents")
 	return cmd
 }
 

@@ -22,8 +22,8 @@ import (
 )
 
 func addPeriodFlags(f *pflag.FlagSet, from, to *string) {
-	f.StringVar(from, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
-	f.StringVar(to, "to", "", "last day, month or year; default the period that --from names")
+	f.StringVar(from, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default: this month")
+	f.StringVar(to, "to", "", "last day, month or year; default: the end of the --from period")
 }
 
 // moneyColumn returns a column for micro-units of money, with two decimals in tables and six in files.
@@ -62,12 +62,12 @@ func reportBridgeCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.GetBridgeRequest{}
 	cmd := &cobra.Command{
 		Use:   "bridge",
-		Short: "Explain the change in net income since the previous period",
-		Long: "Explain the change in net income since the previous period: jobs, coin and power\n" +
+		Short: "Explain why the net changed since the previous period",
+		Long: "Explain the change in net since the previous period: jobs, coin and power\n" +
 			"prices, and machines that were down. The steps add up to the difference.\n\n" +
-			"A month is compared with the same days of the previous month. Any other period is\n" +
-			"compared with the same weekdays before it. While a period is not over, the earlier\n" +
-			"one counts only up to the same day and hour.",
+			"A month is compared with the same days of the previous month. Any other period\n" +
+			"is compared with the same weekdays before it. While a period is not over, the\n" +
+			"earlier one counts only up to the same day and hour.",
 		Example: "  sluice report bridge --from 2026-11-09 --to 2026-11-15\n  sluice report bridge --from 2026-11 --against 2025-11",
 		Args:    command.Arguments(),
 		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
@@ -81,7 +81,7 @@ func reportBridgeCommand(a *command.App) *cobra.Command {
 	f := cmd.Flags()
 	addPeriodFlags(f, &req.From, &req.To)
 	f.StringVar(&req.AgainstFrom, "against", "", "first day, month or year of the period to compare with")
-	f.StringVar(&req.AgainstTo, "against-to", "", "its last day, month or year")
+	f.StringVar(&req.AgainstTo, "against-to", "", "last day, month or year of the period to compare with")
 	f.StringArrayVar(&req.Where, "where", nil, "only rows with this value, such as site=bratsk-1; repeat for more")
 	a.AddListFlags(cmd)
 	return cmd
@@ -135,8 +135,8 @@ func reportCostsCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.GetTenantCostsRequest{}
 	cmd := &cobra.Command{
 		Use:   "costs",
-		Short: "Each tenant's full cost, with its share of idle power and peak charges",
-		Long: "Each tenant's full cost, with its share of idle power and peak charges.\n\n" +
+		Short: "Show each tenant's full cost, with its share of idle power and peak charges",
+		Long: "Show each tenant's full cost, with its share of idle power and peak charges.\n\n" +
 			"The tenants that used a model at a site share the energy of its idle devices by\n" +
 			"device-hours. They share the site's peak charges by kWh. Mining pays its share\n" +
 			"like a tenant, so the rows add up to the whole cost of power.\n\n" +
@@ -199,7 +199,7 @@ func reportWorkbookCommand(a *command.App) *cobra.Command {
 		Args:    command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if a.OutTTY {
-				return cli.Usagef("a workbook is nothing for a terminal").Hint("write it to a file: > report.xlsx")
+				return cli.Usagef("an Excel workbook cannot be printed to a terminal").Hint("write it to a file: > report.xlsx")
 			}
 			return exportReport(cmd.Context(), a, req)
 		},

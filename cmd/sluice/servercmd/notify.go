@@ -16,7 +16,7 @@ import (
 func NotifyCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "notify FILE",
-		Short: "Send a test message to every receiver in a file of notifications",
+		Short: "Send a test message to every receiver in a --notify file",
 		Long: "Read the file that \"sluice server --notify\" takes, and send each webhook and\n" +
 			"address in it one message from here. No server is asked.",
 		Args: command.Arguments("FILE"),
@@ -37,7 +37,7 @@ func NotifyCommand(a *command.App) *cobra.Command {
 				fmt.Fprintf(a.Out, "%s: sent\n", cli.Clean(r.Name()))
 			}
 			if failed > 0 {
-				return &cli.Exit{Code: cli.ExitUnreachable, Err: workload.Errorf(workload.Unavailable, "%d of %d could not be notified", failed, len(routes))}
+				return &cli.Exit{Code: cli.ExitUnreachable, Err: workload.Errorf(workload.Unavailable, "%d of %d receivers could not be notified", failed, len(routes))}
 			}
 			return nil
 		},

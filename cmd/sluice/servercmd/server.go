@@ -32,10 +32,12 @@ func Command(a *command.App) *cobra.Command {
 	var election time.Duration
 	cmd := &cobra.Command{
 		Use: "server", Short: "Run a scheduler server", Args: cobra.NoArgs,
-		Long: "Run a scheduler server.\n\nThe first server of a cluster starts with --bootstrap and makes the authority (CA).\n" +
-			"Others --join it with a token from `sluice token server NAME`. Each server embeds\n" +
-			"a member of etcd, unless all name a separate one with --etcd-endpoints.\n" +
-			"The first start writes an admin's token to <data-dir>/admin-token." + command.EnvironmentHelp,
+		Long: "Run a scheduler server.\n\n" +
+			"The first server of a cluster starts with --bootstrap and creates the\n" +
+			"certificate authority (CA). Others --join it with a token from `sluice token\n" +
+			"server NAME`. Each server embeds a member of etcd, unless all name a separate\n" +
+			"one with --etcd-endpoints. The first start writes an admin's token to\n" +
+			"<data-dir>/admin-token." + command.EnvironmentHelp,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := command.FlagsFromEnvironment(a, cmd); err != nil {
 				return err
@@ -71,40 +73,40 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&conf.Dir, "data-dir", "/var/lib/sluice/server", "data directory")
 	f.StringVar(&conf.GRPC, "grpc", "127.0.0.1:7070", "address for agents, people and other servers")
 	f.StringVar(&conf.HTTP, "http", "127.0.0.1:7080", "address of the dashboard and REST; over TLS unless it is on loopback only")
-	f.StringVar(&conf.HTTPCert, "http-cert", "", "certificate chain for --http that browsers trust; by default the cluster's authority issues one")
-	f.StringVar(&conf.HTTPKey, "http-key", "", "key of that certificate")
-	f.StringVar(&conf.Raft, "raft", "127.0.0.1:7071", "address for the other servers' Raft")
-	f.StringVar(&conf.Path, "base-path", "", "path below which a proxy offers the dashboard, such as /sluice/")
-	f.StringSliceVar(&conf.Origins, "origins", nil, "origins whose pages may call REST with a token, such as https://dash.example.org; * for all")
-	f.StringVar(&notices, "notify", "", "file with the receivers of notifications about incidents, orders and jobs, or none; the cluster keeps it")
-	f.StringVar(&backups, "backup-to", "", "folder or s3:https://HOST/BUCKET/PREFIX for automatic backups, or none; the cluster keeps it")
+	f.StringVar(&conf.HTTPCert, "http-cert", "", "certificate chain for --http that browsers trust; by default the cluster's certificate authority issues one")
+	f.StringVar(&conf.HTTPKey, "http-key", "", "private key for --http-cert")
+	f.StringVar(&conf.Raft, "raft", "127.0.0.1:7071", "address for Raft traffic from the other servers")
+	f.StringVar(&conf.Path, "base-path", "", "URL path under which a reverse proxy serves the dashboard, such as /sluice/")
+	f.StringSliceVar(&conf.Origins, "origins", nil, "web origins that may call the REST API with a token (CORS), such as https://dash.example.org; * for all")
+	f.StringVar(&notices, "notify", "", "file with the receivers of notifications about incidents, overrides and jobs, or none; the cluster remembers this setting")
+	f.StringVar(&backups, "backup-to", "", "folder or s3:https://HOST/BUCKET/PREFIX for automatic backups, or none; the cluster remembers this setting")
 	command.DurationVar(f, &conf.Backup.Every, "backup-every", 24*time.Hour, "interval between automatic backups")
 	f.IntVar(&conf.Backup.Keep, "backup-keep", 14, "number of automatic backups to keep")
-	command.DurationVar(f, &conf.Backup.ArchiveAfter, "archive-after", 0, "age at which history moves from the servers' disks to the place of backups, such as 30d; by default it stays")
-	f.StringVar(&conf.Metrics, "metrics", "", "one more address for metrics and health, over TLS, such as 0.0.0.0:7090")
+	command.DurationVar(f, &conf.Backup.ArchiveAfter, "archive-after", 0, "move history older than this, such as 30d, from the servers' disks to --backup-to; default: never")
+	f.StringVar(&conf.Metrics, "metrics", "", "additional address for metrics and health, over TLS, such as 0.0.0.0:7090")
 	f.StringVar(&conf.Traces, "traces", "", "OpenTelemetry collector that gets traces by OTLP over gRPC, such as http://127.0.0.1:4317")
-	f.StringVar(&conf.Advertise, "advertise", "", "host by which others reach this server")
-	f.StringVar(&conf.CADir, "ca-dir", "", "directory of the cluster's authority; default <data-dir>/ca")
+	f.StringVar(&conf.Advertise, "advertise", "", "host name or IP address at which others reach this server")
+	f.StringVar(&conf.CADir, "ca-dir", "", "directory of the cluster's certificate authority; default: <data-dir>/ca")
 	f.BoolVar(&conf.Bootstrap, "bootstrap", false, "make a new cluster if the data directory has none")
-	f.StringVar(&conf.ClusterID, "cluster-id", "", "id of the cluster for which this server was set up; --bootstrap then makes no other")
+	f.StringVar(&conf.ClusterID, "cluster-id", "", "id of the cluster that this server belongs to; it stops --bootstrap from creating a second cluster")
 	f.StringSliceVar(&conf.Join, "join", nil, "gRPC address of a server to join; repeat for more")
-	f.StringVar(&conf.JoinToken, "join-token", "", "token for the first start of a server that joins; better in SLUICE_JOIN_TOKEN")
+	f.StringVar(&conf.JoinToken, "join-token", "", "token for the first start of a server that joins; safer in the variable SLUICE_JOIN_TOKEN")
 	f.StringSliceVar(&conf.Etcd.Endpoints, "etcd-endpoints", nil, "separate etcd for the policy; by default the servers embed one")
 	f.StringVar(&conf.Etcd.CACert, "etcd-cacert", "", "CA certificate of etcd")
 	f.StringVar(&conf.Etcd.Cert, "etcd-cert", "", "client certificate for etcd")
 	f.StringVar(&conf.Etcd.Key, "etcd-key", "", "key of the client certificate for etcd")
 	f.StringVar(&conf.Etcd.Username, "etcd-username", "", "user of etcd; the password comes from SLUICE_ETCD_PASSWORD")
-	f.StringVar(&conf.Login.Issuer, "oidc-issuer", "", "OpenID Connect provider at which people log in, or none; the cluster keeps it; put a client secret into SLUICE_OIDC_SECRET")
-	f.StringVar(&conf.Login.Client, "oidc-client", "", "id of this cluster at the provider")
-	f.StringVar(&conf.Login.CA, "oidc-cacert", "", "CA certificate of the provider; default the system's")
-	f.StringVar(&conf.Login.Name, "oidc-name", "email", "claim with a person's name")
-	f.StringVar(&conf.Login.Groups, "oidc-groups", "groups", "claim with a person's groups")
-	f.StringSliceVar(&conf.Login.Scopes, "oidc-scopes", nil, "scopes to ask for beside openid; default profile and email, and groups where the provider lists it")
-	f.BoolVar(&conf.Login.Unverified, "oidc-unverified", false, "take addresses that the provider calls unverified; only where people cannot set their own")
+	f.StringVar(&conf.Login.Issuer, "oidc-issuer", "", "OpenID Connect provider at which people log in, or none; the cluster remembers this setting; put a client secret into SLUICE_OIDC_SECRET")
+	f.StringVar(&conf.Login.Client, "oidc-client", "", "client id of this cluster at the OpenID Connect provider")
+	f.StringVar(&conf.Login.CA, "oidc-cacert", "", "CA certificate of the provider; default: the system's")
+	f.StringVar(&conf.Login.Name, "oidc-name", "email", "OpenID Connect claim that holds a person's name")
+	f.StringVar(&conf.Login.Groups, "oidc-groups", "groups", "OpenID Connect claim that holds a person's groups")
+	f.StringSliceVar(&conf.Login.Scopes, "oidc-scopes", nil, "scopes to ask for beside openid; default: profile and email, and groups where the provider lists it")
+	f.BoolVar(&conf.Login.Unverified, "oidc-unverified", false, "accept unverified email addresses; safe only if people cannot change their own")
 	command.DurationVar(f, &conf.Login.Life, "oidc-life", 8*time.Hour, "lifetime of a login")
 	f.StringVar(&conf.Login.URL, "public-url", "", "address of the dashboard as browsers reach it, behind a proxy with TLS")
 	f.StringVar(&conf.Postgres, "postgres", "", "PostgreSQL database that gets a copy of the books, such as postgres://sluice@db.example/finance; the password comes from SLUICE_POSTGRES_PASSWORD")
-	f.DurationVar(&election, "election-timeout", raftlog.ShippedElection, "how long a leader may be silent; the same on all servers")
+	f.DurationVar(&election, "election-timeout", raftlog.ShippedElection, "how long the servers wait for a silent leader before an election; use the same value on all servers")
 	logs.Add(f)
 	return cmd
 }
@@ -121,7 +123,7 @@ func openBackupLocation(plan record.BackupPlan) (backupplace.Place, error) {
 	case plan.Every < time.Minute:
 		return nil, cli.Usagef("--backup-every %s is less than a minute", plan.Every)
 	case plan.Keep < 1:
-		return nil, cli.Usagef("--backup-keep %d would keep none", plan.Keep)
+		return nil, cli.Usagef("--backup-keep %d would keep no backups", plan.Keep)
 	}
 	return backupplace.Open(plan.Address, plan.Access)
 }

@@ -19,7 +19,7 @@ func applyCommand(a *command.App) *cobra.Command {
 	var dryRun bool
 	cmd := &cobra.Command{
 		Use:   "apply FILE",
-		Short: "Add or change a service. FILE - is standard input",
+		Short: "Create or update a service from a file (- for standard input)",
 		Long: "Add or change a service. A change of replicas or job.value keeps the running replicas.\n" +
 			"Any other change starts one new replica. If that stays ready, the others are replaced one at a time.",
 		Args: func(cmd *cobra.Command, args []string) error {

@@ -18,7 +18,7 @@ func listCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
-		Short:   "List the services, with their replicas, load and earnings",
+		Short:   "List the services, with their replicas, load and revenue",
 		Args:    command.Arguments(),
 		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			r, err := c.ListServices(cmd.Context(), &sluicev1.ListServicesRequest{Tenants: tenants})

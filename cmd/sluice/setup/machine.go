@@ -33,7 +33,7 @@ func (m Machine) rooted(path string) string { return filepath.Join(m.Root, path)
 // CheckWritable returns an error if the caller may not set up the machine. It precedes every step.
 func (m Machine) CheckWritable() error {
 	if m.Root == "" && os.Geteuid() != 0 {
-		return workload.Errorf(workload.Denied, "this sets up the machine: only root may").Hint("type it with sudo")
+		return workload.Errorf(workload.Denied, "only root may set up this machine").Hint("run the command with sudo")
 	}
 	return nil
 }

@@ -96,12 +96,12 @@ func (m Machine) copyAuthority(from, to string) (*identity.CA, []file, error) {
 		return nil, nil, err
 	}
 	if !ca.HoldsKey() {
-		return nil, nil, workload.Errorf(workload.Invalid, "%s lacks the authority's key, ca.key, so no further server could join", from).
-			Hint("take the copy of a server that held the key")
+		return nil, nil, workload.Errorf(workload.Invalid, "%s lacks the certificate authority's key, ca.key, so no further server could join", from).
+			Hint("use a copy of the ca directory that includes ca.key")
 	}
 	there, err := identity.LoadCA(m.rooted(to))
 	if workload.KindOf(err) != workload.NotFound && !sameCluster(ca, there) {
-		return nil, nil, workload.Errorf(workload.Conflict, "%s holds another authority", to).Hint("move it away, or name it with --ca-dir")
+		return nil, nil, workload.Errorf(workload.Conflict, "%s holds another certificate authority", to).Hint("move it away, or name it with --ca-dir")
 	}
 	var files []file
 	source := os.DirFS(from)

@@ -84,7 +84,7 @@ func (m Machine) HasJoined(me Server, token identity.JoinToken, etcd Etcd) (name
 		return "", false, err
 	}
 	if !issuedBy(token, trust) {
-		return "", false, errOtherServer("the token is not from the present authority of its cluster %s", trust.Cluster)
+		return "", false, errOtherServer("the token is not from the present certificate authority of its cluster %s", trust.Cluster)
 	}
 	return trust.Cluster, true, nil
 }

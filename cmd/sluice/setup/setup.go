@@ -120,7 +120,7 @@ func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 // checkNotServer refuses a machine that is a server already.
 func (m Machine) checkNotServer() error {
 	if _, err := os.Stat(filepath.Join(m.rooted(ServerData), "ca")); err == nil {
-		return workload.Errorf(workload.Conflict, "this machine is a server already: %s contains an authority", ServerData).
+		return workload.Errorf(workload.Conflict, "this machine is a server already: %s contains a certificate authority", ServerData).
 			Hint("sluice cluster status; to start over, move that directory away, and take %s out of %s", clusterIDKey, ServerSettings)
 	}
 	set, err := m.Settings(ServerSettings)

@@ -21,7 +21,7 @@ func (c *comparison) assumptions(r simReport) []string {
 	}
 	compared, jobs := r.Gain != nil, r.Jobs.Submitted > 0
 	assume(compared, "without Sluice, each ASIC mines while it earns more than its energy costs, and GPUs run jobs at any energy price or idle")
-	assume(compared && jobs, "without Sluice, jobs queue in Sluice's order but never preempt each other; what preemptions change counts under dear hours")
+	assume(compared && jobs, "without Sluice, jobs queue in Sluice's order but never preempt each other; what preemptions change counts under expensive hours")
 	assume(applies[replay.SourceQuota], "without Sluice, each midnight divides the rest of a quota among the days left; jobs go first, and miners get that day's best hours")
 	assume(applies[replay.SourcePeaks], "without Sluice, a timer stops the miners that do not earn a demand charge in its hours; it is set once a billing period, by the last four weeks' prices")
 	assume(applies[replay.SourceSharedPower], "without Sluice, ASICs leave the GPUs their full power, unless they earn more with it than jobs do; this source is switched on first")

@@ -19,7 +19,7 @@ const convertHelp = `Compare how much of a hall's power should go to AI. No clus
 
 Sluice replays today's fleet, and then the same hall with as many GPU servers as each share of the
 connection feeds. The report states the net after hardware, the payback, and the occupancy and
-price that break even. It repeats all with a lower hashprice, a lower GPU price and dearer power.
+price that break even. It repeats all with a lower hashprice, a lower GPU price and more expensive power.
 
 --demand is what the new GPUs sell: a share of their time, or GPU-hours a day. A trace in --jobs
 can take its place. The other files and prices are those of sluice sim run.`
@@ -34,7 +34,7 @@ func convertCommand(a *command.App) *cobra.Command {
 	var offer scenario.Offer
 	var folder string
 	cmd := &cobra.Command{
-		Use: "convert", Short: "Compare how much of a mining hall should become AI",
+		Use: "convert", Short: "Estimate how much of a mining hall's power to convert to AI",
 		Long: convertHelp, Example: convertExample, Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := checkConvertFlags(a, cmd); err != nil {
@@ -53,7 +53,7 @@ func convertCommand(a *command.App) *cobra.Command {
 	}
 	in.addFlags(cmd)
 	f := cmd.Flags()
-	f.StringVar(&in.Demand, "demand", "", "what the new GPUs sell, such as '60% busy at 2 USD/GPU-h' or '2300 GPU-h/day at 2 USD/GPU-h'")
+	f.StringVar(&in.Demand, "demand", "", "expected demand for the new GPUs, such as '60% busy at 2 USD/GPU-h' or '2300 GPU-h/day at 2 USD/GPU-h'")
 	f.StringVar(&offer.Connection, "connection", "", "power of the grid connection, such as 1MW; default: the site's cap, or today's full draw")
 	f.StringVar(&offer.PUE, "pue", "", "the site's draw for each watt of its machines, such as 1.2; default: that of its document, or 1")
 	f.StringVar(&offer.Server, "server", "", "the GPUs of one new server, such as '8 x H100'")
@@ -61,9 +61,9 @@ func convertCommand(a *command.App) *cobra.Command {
 	f.StringVar(&offer.ServerPower, "server-power", "", "whole draw of one busy server, such as 10.2kW or '10.2kW, idle 2kW'")
 	f.StringArrayVar(&offer.OneOff, "one-off", nil, "another cost of the conversion, such as '150000 USD', or '1500 USD/kW' of the servers' draw; may be repeated")
 	f.StringVar(&offer.Upkeep, "upkeep", "", "yearly cost of one server beside its power, such as '6000 USD' for staff and network")
-	f.StringSliceVar(&offer.Shares, "shares", nil, "shares of the connection to compare; default 10%,20%,30%,40%,50%")
-	f.StringVar(&offer.Stress, "stress", "25%", "how far the hashprice and the GPU price fall, and the price of power rises")
-	f.BoolVar(&offer.RemoveASICs, "remove-asics", false, "take out the weakest ASICs until the servers' whole draw is free; by default they mine on what AI leaves")
+	f.StringSliceVar(&offer.Shares, "shares", nil, "shares of the grid connection to try for AI; default 10%,20%,30%,40%,50%")
+	f.StringVar(&offer.Stress, "stress", "25%", "stress test: percentage by which the hashprice and GPU price fall, and the power price rises")
+	f.BoolVar(&offer.RemoveASICs, "remove-asics", false, "remove the weakest ASICs to free the servers' full power; by default ASICs mine on the power that AI leaves unused")
 	f.StringVar(&folder, "plots", "sim-plots", "`FOLDER` for conversion.html and conversion.csv; '' writes none")
 	a.AddViewFlags(cmd)
 	return cmd

@@ -29,7 +29,7 @@ const fileFormatDocPath = "scheduler/decision/decide/FILES.md"
 
 // addProblemFlag registers --in, the problem file that every `sluice decide` command except generate reads.
 func addProblemFlag(cmd *cobra.Command, in *string) {
-	cmd.Flags().StringVar(in, "in", "", "the problem, JSON; - for standard input")
+	cmd.Flags().StringVar(in, "in", "", "JSON file with the allocation problem; - for standard input")
 }
 
 // readProblem reads and validates a problem; the error names every defect up to

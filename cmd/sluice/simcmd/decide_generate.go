@@ -26,7 +26,7 @@ func decideGenerateCommand(a *command.App) *cobra.Command {
 	var seed uint64
 	var shape string
 	cmd := &cobra.Command{
-		Use: "generate", Short: "Write a synthetic problem, the same for the same flags", Args: command.Arguments(),
+		Use: "generate", Short: "Generate a reproducible allocation problem for testing the solver", Args: command.Arguments(),
 		Example: "  sluice decide generate --devices 10000 --seed 1 --jobs 1000 --shape default > problem.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if devices < 1 || devices > maxGeneratedDevices {
@@ -47,8 +47,8 @@ func decideGenerateCommand(a *command.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.IntVar(&devices, "devices", 10_000, "devices, about")
-	f.IntVar(&jobs, "jobs", 1000, "jobs that ask for some of them")
+	f.IntVar(&devices, "devices", 10_000, "approximate number of devices")
+	f.IntVar(&jobs, "jobs", 1000, "number of jobs")
 	f.Uint64Var(&seed, "seed", 1, "seed of all random values")
 	f.StringVar(&shape, "shape", solve.ShapeDefault, strings.Join(solve.Shapes, ", "))
 	return cmd
@@ -92,6 +92,6 @@ func decideExportCommand(a *command.App) *cobra.Command {
 	}
 	addProblemFlag(cmd, &in)
 	cmd.Flags().StringVar(&format, "format", "mps", "mps or lp")
-	cmd.Flags().StringVar(&result, "result", "", "a result of the problem, to save solving it")
+	cmd.Flags().StringVar(&result, "result", "", `output of "sluice decide solve" for this problem, to avoid solving it again`)
 	return cmd
 }

@@ -18,7 +18,7 @@ func decideSolveCommand(a *command.App) *cobra.Command {
 	var in, out string
 	var budget int64
 	cmd := &cobra.Command{
-		Use: "solve --in PROBLEM [--out RESULT]", Short: "Find a plan and prove how far it can be from the best", Args: command.Arguments(),
+		Use: "solve --in PROBLEM [--out RESULT]", Short: "Solve an allocation problem, and prove how close the plan is to the optimum", Args: command.Arguments(),
 		Example: "  sluice decide solve --in problem.json --out result.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := command.RequireFlag(cmd, "in", in); err != nil {
@@ -43,15 +43,15 @@ func decideSolveCommand(a *command.App) *cobra.Command {
 		},
 	}
 	addProblemFlag(cmd, &in)
-	cmd.Flags().StringVar(&out, "out", "-", "where the result goes")
-	cmd.Flags().Int64Var(&budget, "budget", 0, "units of work to spend at most; 0: the default")
+	cmd.Flags().StringVar(&out, "out", "-", "file to write the result to")
+	cmd.Flags().Int64Var(&budget, "budget", 0, "maximum solver effort, in units of work; 0 = the default")
 	return cmd
 }
 
 func decideVerifyCommand(a *command.App) *cobra.Command {
 	var in, result string
 	cmd := &cobra.Command{
-		Use: "verify --in PROBLEM --result RESULT", Short: "Recompute a result's limits, value and bound from the two files alone", Args: command.Arguments(),
+		Use: "verify --in PROBLEM --result RESULT", Short: "Check a solver's result against its problem, independently of the solver", Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := command.RequireFlag(cmd, "in", in); err != nil {
 				return err
@@ -71,7 +71,7 @@ func decideVerifyCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			if err := verify.Verify(p, r); err != nil {
-				return workload.Errorf(workload.Invalid, "%s: refused: %w", output.FileName(result), err).Hint("do not use this plan; sluice decide solve --in %s makes one that holds", in)
+				return workload.Errorf(workload.Invalid, "%s: refused: %w", output.FileName(result), err).Hint("do not use this plan; sluice decide solve --in %s makes a valid one", in)
 			}
 			fmt.Fprintln(a.Out, "holds: "+summarizeResult(r))
 			return nil

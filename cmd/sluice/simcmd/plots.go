@@ -95,7 +95,7 @@ func (c *comparison) moneyChart(t timeline) plot.Chart {
 		net := t.cumulativeSeries("Sluice", func(i int) workload.Money { return c.hours()[i].Net() })
 		return plot.Chart{Title: "Net in " + c.currency() + ", added up", Times: t.times, Running: true, Series: []plot.Series{net}}
 	}
-	chart := plot.Chart{Title: "Gain over the hall without Sluice in " + c.currency() + ", added up", Times: t.times, Running: true,
+	chart := plot.Chart{Title: "Gain over the baseline in " + c.currency() + ", added up", Times: t.times, Running: true,
 		Series: []plot.Series{t.cumulativeSeries("total", c.hourlyGain(replay.WithoutSluice, replay.Sluice))}}
 	for _, step := range c.steps {
 		if step.Before != step.After {

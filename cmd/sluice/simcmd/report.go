@@ -27,9 +27,9 @@ type reportFlags struct {
 func (r *reportFlags) addFlags(a *command.App, run *cobra.Command) {
 	f := run.Flags()
 	f.StringVar(&r.plots, "plots", "sim-plots", "`FOLDER` for report.html, hours.csv and the plots; '' writes none")
-	f.StringVar(&r.split, "split", "", "`SHARE` of the GPUs that the fixed split keeps for jobs, such as 60%; default: twice the jobs' mean demand")
-	f.BoolVar(&r.noBaselines, "no-baselines", false, "play Sluice alone, which is quicker and states no gain")
-	f.BoolVar(&r.allRules, "all-rules", false, "also play foresight, greedy, all mining and all AI, as -o json does")
+	f.StringVar(&r.split, "split", "", "`SHARE` of the GPUs reserved for jobs in the comparison with a fixed split, such as 60%; default: twice the jobs' mean demand")
+	f.BoolVar(&r.noBaselines, "no-baselines", false, "skip the baselines; faster, but the report shows no gain")
+	f.BoolVar(&r.allRules, "all-rules", false, "also simulate the strategies foresight, greedy, all mining and all AI, as -o json does")
 	a.AddViewFlags(run)
 }
 
@@ -41,16 +41,16 @@ func (r *reportFlags) validate(a *command.App) (err error) {
 		return cli.Usagef("-o %s is for lists", f).Hint("-o json has every figure, and hours.csv in the folder of --plots has every hour")
 	}
 	if r.noBaselines && r.allRules {
-		return cli.Usagef("--all-rules adds baselines, and --no-baselines plays none").Hint("leave one of them out")
+		return cli.Usagef("--all-rules adds baselines, and --no-baselines turns baselines off").Hint("leave one of them out")
 	}
 	if r.split == "" {
 		return nil
 	}
 	if r.noBaselines {
-		return cli.Usagef("--split sets a baseline, and --no-baselines plays none").Hint("leave one of them out")
+		return cli.Usagef("--split sets a baseline, and --no-baselines turns baselines off").Hint("leave one of them out")
 	}
 	if r.jobShare, err = workload.ParseShare(r.split); err != nil {
-		return cli.Usagef("--split %q is no share between 0%% and 100%%", r.split).Hint("--split 60%%")
+		return cli.Usagef("--split %q is not a share between 0%% and 100%%", r.split).Hint("--split 60%%")
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ var strategyNames = map[replay.Strategy]string{
 }
 
 var sourceNames = map[replay.Source]string{
-	replay.SourceGPUMining: "mining on idle GPUs", replay.SourceDearHours: "stopping in dear hours",
+	replay.SourceGPUMining: "mining on idle GPUs", replay.SourceDearHours: "stopping in expensive hours",
 	replay.SourceQuota: "quota", replay.SourcePeaks: "peaks", replay.SourceGridPay: "grid pay", replay.SourceTargets: "keeping the targets",
 	replay.SourceSharedPower: "filling a shared connection",
 }

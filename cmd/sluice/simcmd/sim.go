@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/scheduler/replay/scenario"
 )
 
-const simHelp = `Play a fleet through recorded prices and jobs, with the leader's own planner, solver and
-accounts, and compare the net with that of the hall without Sluice. No cluster is needed.
+const simHelp = `Replay a fleet on recorded prices and jobs, with the leader's own planner, solver and
+books, and compare the net with a baseline that runs without Sluice. No cluster is needed.
 
 --fleet is an asset list in CSV or Excel (FILE:SHEET), or the output of sluice gpu list -o csv.
 It needs the column model. It may have quantity, power, hashrate, "revenue per day", speed,
@@ -23,11 +23,11 @@ in the header or in the cells.
 --jobs is the output of sacct -a -X -P -o JobID,Account,Submit,Start,Elapsed,AllocTRES, or a
 table with submit_s, duration_s and gpus, and where needed gpu_type, bid, deadline_s and tenant.
 
---service adds a play with a Service, and states what it would add. --demand is its load over
+--service adds a replay with a Service, and states what it would add. --demand is its load over
 time: the running and waiting requests, or the GPUs that a guest uses and waits for.
 
 --power and --hashprice are flat prices, or series as their publishers write them. A series
-that lacks the first day is played from its own start. If a file leaves something open, the
+that lacks the first day is replayed from its own start. If a file leaves something open, the
 error names the flag that settles it. The report lists every assumption.`
 
 // Command returns the command `sluice sim`.
@@ -36,7 +36,7 @@ func Command(a *command.App) *cobra.Command {
 	var report reportFlags
 	run := &cobra.Command{
 		Use:   "run",
-		Short: "Replay a fleet on recorded prices and jobs, against the hall without Sluice",
+		Short: "Replay a fleet on recorded prices and jobs, and compare Sluice with a baseline",
 		Long:  simHelp,
 		Example: "  sluice sim run --fleet fleet.csv --power power.csv --hashprice hashprice.csv --quota 70%\n" +
 			"  sluice sim run --fleet assets.xlsx --jobs sacct.txt --power '0.09 EUR/kWh' --hashprice hashprice.csv --fx 1.08\n" +
@@ -47,7 +47,7 @@ func Command(a *command.App) *cobra.Command {
 				return err
 			}
 			if in.Fleet == "" && in.History == "" {
-				return cli.Usagef("%s: --fleet is missing", cmd.CommandPath()).Hint("sluice gpu list -o csv > fleet.csv; --history DIR takes a cluster's own")
+				return cli.Usagef("%s: --fleet is missing", cmd.CommandPath()).Hint("sluice gpu list -o csv > fleet.csv; --history DIR reads the fleet from a server's data directory")
 			}
 			if err := in.complete(a, cmd); err != nil {
 				return err
@@ -60,11 +60,11 @@ func Command(a *command.App) *cobra.Command {
 		},
 	}
 	f := run.Flags()
-	f.StringVar(&in.Service, "service", "", "`FILE` with a Service that serves or lends")
+	f.StringVar(&in.Service, "service", "", "`FILE` with a Service document to include in the simulation")
 	f.StringVar(&in.Demand, "demand", "", "`FILE` or FILE:COLUMN with the load of --service over time; without a service, steady jobs such as '60% busy at 2 USD/GPU-h'")
-	f.StringVar(&in.History, "history", "", "data `FOLDER` of a server: its fleet, policy, prices and jobs, as far as no other flag gives them")
+	f.StringVar(&in.History, "history", "", "data `FOLDER` of a server, from which to read the fleet, policy, prices and jobs; other flags take precedence")
 	f.DurationVar(&in.Loading, "loading", time.Minute, "how long a new replica of --service takes until it serves")
 	in.addFlags(run)
 	report.addFlags(a, run)
-	return command.Noun("sim", "Replay a hall on recorded prices and jobs, without a cluster", run, convertCommand(a))
+	return command.Noun("sim", "Replay a fleet on recorded prices and jobs, without a cluster", run, convertCommand(a))
 }

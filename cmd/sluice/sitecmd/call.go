@@ -23,9 +23,10 @@ func siteCallCommand(a *command.App) *cobra.Command {
 	var cancel bool
 	cmd := &cobra.Command{
 		Use:   "call CALENDAR DAY",
-		Short: "Enter a day that the grid has called under a contract",
-		Long: "Add a call to the dates of a Calendar that has calls. DAY is today, tomorrow or a\n" +
-			"date, by the site's clock. Without --hours, the call covers the calendar's window.",
+		Short: "Record a curtailment that the grid has announced under a contract",
+		Long: "Add a curtailment to the dates of a Calendar that has the key \"calls\". DAY is\n" +
+			"today, tomorrow or a date, by the site's clock. By default, the curtailment\n" +
+			"covers the calendar's window.",
 		Example: "  sluice site call ejp tomorrow\n  sluice site call rate-cb 2027-01-12 --hours 06:00-09:00",
 		Args:    command.Arguments("CALENDAR", "DAY"),
 		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
@@ -52,7 +53,7 @@ func siteCallCommand(a *command.App) *cobra.Command {
 			cal := docs[0].Calendar
 			switch known := slices.Contains(cal.Dates, day); {
 			case cancel && !known:
-				return workload.Errorf(workload.NotFound, "Calendar/%s has no call %s", name, day).Hint("sluice policy get Calendar/%s", name)
+				return workload.Errorf(workload.NotFound, "Calendar/%s has no curtailment %s", name, day).Hint("sluice policy get Calendar/%s", name)
 			case cancel:
 				cal.Dates = slices.DeleteFunc(cal.Dates, func(d config.Day) bool { return d == day })
 			case !known:
@@ -63,8 +64,8 @@ func siteCallCommand(a *command.App) *cobra.Command {
 			return policycmd.Apply(cmd.Context(), a, policycmd.Edit{File: "Calendar/" + name, Document: string(config.Render(docs[0]))}, o, "Apply?")
 		}),
 	}
-	cmd.Flags().StringVar(&hours, "hours", "", "the hours of this call, such as 17:00-19:00")
-	cmd.Flags().BoolVar(&cancel, "cancel", false, "take the call back")
+	cmd.Flags().StringVar(&hours, "hours", "", "the hours of the curtailment, such as 17:00-19:00")
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "cancel the curtailment on that day")
 	o.AddFlags(cmd)
 	return cmd
 }
@@ -88,7 +89,7 @@ func calendarEntryForCall(obligations *sluicev1.Obligations, calendarKey, day, h
 	case len(dates) == 0:
 		return "", workload.Errorf(workload.Invalid, "%s takes no calls: it lacks the key calls, has ended, or holds at no site", calendarKey).Hint("sluice site curtail bounds a site without a contract")
 	case len(dates) > 1:
-		return "", cli.Usagef("%s is another day at some sites of %s", day, calendarKey).Hint("give the date, such as %s", dates[0])
+		return "", cli.Usagef("%s means different dates at the sites of %s", day, calendarKey).Hint("give the date, such as %s", dates[0])
 	}
 	if _, err := time.Parse(time.DateOnly, dates[0]); err != nil {
 		return "", cli.Usagef("%q is not today, tomorrow or a date such as 2026-12-23", day)

@@ -114,7 +114,7 @@ func resolvePlace(ctx context.Context, s *sluicev1.Status, fleet *place.Fleet, w
 	}
 	switch {
 	case where == config.Scope{}:
-		return where, cli.Usagef("there are %d sites: say which", len(names)).Hint("%s", strings.Join(names, ", "))
+		return where, cli.Usagef("there are %d sites: name one", len(names)).Hint("%s", strings.Join(names, ", "))
 	case where.Site != "" && !slices.Contains(names, string(where.Site)):
 		unknown := workload.Errorf(workload.NotFound, "there is no site %s", where.Site).Hint("%s", workload.UnknownNameHint(string(where.Site), "sites", names))
 		return where, cmp.Or(fleet.Check(ctx, where), error(unknown))
@@ -129,19 +129,19 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 	var within, responseTime time.Duration
 	cmd := &cobra.Command{
 		Use:   "curtail [SITE] --to POWER",
-		Short: "Limit the draw of a site, hall or rack now: miners yield first",
-		Long: "Limit the draw of a site, hall or rack at the meter, now. The work that pays least for a\n" +
-			"kilowatt yields first. Jobs that must stop save a checkpoint. Unreachable nodes\n" +
-			"keep to their share by themselves. The limit applies in addition to the site's cap\n" +
-			"and calendars. It is stored as Override/curtail-SITE, and lasts until --for has\n" +
-			"passed or you run `sluice site resume`.\n\n" +
-			"With --within, the command ends once the measured draw is below the limit, and\n" +
-			"fails if that takes longer. With --response-time, the call's proof says\n" +
-			"\"not kept\" if the draw is above the limit after that time.",
-		Example: "  sluice site curtail --to 1MW --for 1h --within 10m --reason \"grid call\"\n  sluice site curtail --hall air --rack r1 --to 6kW",
+		Short: "Cap the power of a site, hall or rack now; miners stop first",
+		Long: "Cap the power of a site, hall or rack at the meter, now. The work that pays\n" +
+			"least for a kilowatt yields first. Jobs that must stop save a checkpoint.\n" +
+			"Unreachable nodes keep to their share by themselves. The power cap applies in\n" +
+			"addition to the site's cap and calendars. It is stored as Override/curtail-SITE,\n" +
+			"and lasts until --for has passed or you run `sluice site resume`.\n\n" +
+			"With --within, the command ends once the measured draw is below the power cap,\n" +
+			"and fails if that takes longer. With --response-time, the curtailment's proof\n" +
+			"says \"not kept\" if the draw is above the power cap after that time.",
+		Example: "  sluice site curtail --to 1MW --for 1h --within 10m --reason \"grid emergency\"\n  sluice site curtail --hall air --rack r1 --to 6kW",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if to == "" {
-				return cli.Usagef("%s: --to is missing", cmd.CommandPath()).Hint("such as --to 1.2MW; 0W parks all")
+				return cli.Usagef("%s: --to is missing", cmd.CommandPath()).Hint("for example, --to 1.2MW; 0W parks all devices")
 			}
 			limit, err := workload.ParseWatts(to)
 			if err != nil {
@@ -180,9 +180,9 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 		},
 	}
 	addPlaceFlags(cmd, &where)
-	cmd.Flags().StringVar(&to, "to", "", "the most that may be drawn at the meter, such as 1.2MW")
-	command.DurationVar(cmd.Flags(), &within, "within", 0, "wait until the draw is below it, at most this long")
-	command.DurationVar(cmd.Flags(), &responseTime, "response-time", 0, "the contract's response time, by which the proof judges the call")
+	cmd.Flags().StringVar(&to, "to", "", "power cap at the meter, such as 1.2MW")
+	command.DurationVar(cmd.Flags(), &within, "within", 0, "wait up to this long for the draw to fall below the power cap")
+	command.DurationVar(cmd.Flags(), &responseTime, "response-time", 0, "time that the contract allows for reaching the power cap; the signed proof checks it")
 	o.Add(cmd, "resume")
 	o.AddFlags(cmd)
 	return cmd

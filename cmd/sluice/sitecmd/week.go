@@ -21,10 +21,10 @@ func siteWeekCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.GetObligationsRequest{}
 	cmd := &cobra.Command{
 		Use:   "week [SITE]",
-		Short: "List the obligations of the coming days, their cost, and the quotas and calls left",
-		Long: "List the caps, floors, bans, offers, orders and targets of the coming days, each\n" +
-			"in its site's time zone. A document's cost is the net income of those days without\n" +
-			"it minus the net income with it.",
+		Short: "List the coming days' curtailments and other power rules, with their cost",
+		Long: "List the caps, floors, bans, offers, overrides and targets of the coming days,\n" +
+			"each in its site's time zone. A document's cost is the amount by which it lowers\n" +
+			"the net of those days.",
 		Args: func(cmd *cobra.Command, args []string) error {
 			return command.Arguments([]string{"SITE"}[:min(len(args), 1)]...)(cmd, args)
 		},
@@ -51,8 +51,8 @@ func siteWeekCommand(a *command.App) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().Int64Var(&req.Days, "days", 7, "how many, from now on; at most 31")
-	cmd.Flags().BoolVar(&req.WithoutCost, "without-cost", false, "answer at once, without deciding the days")
+	cmd.Flags().Int64Var(&req.Days, "days", 7, "number of days to show, from now; at most 31")
+	cmd.Flags().BoolVar(&req.WithoutCost, "without-cost", false, "skip the cost estimate, for a faster answer")
 	a.AddListFlags(cmd)
 	return cmd
 }

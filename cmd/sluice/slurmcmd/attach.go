@@ -104,7 +104,7 @@ func runRemoteStep(ctx context.Context, a *command.App, id string, s slurm.Step,
 	} else if file := s.Input; file != "" && file != "all" {
 		f, err := os.Open(file)
 		if err != nil {
-			return workload.Errorf(workload.Invalid, "srun: --input: %w", err).Hint("a file, none or all")
+			return workload.Errorf(workload.Invalid, "srun: --input: %w", err).Hint("give a file name, none or all")
 		}
 		defer f.Close()
 		a.In, a.InTTY = f, false

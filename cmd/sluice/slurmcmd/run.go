@@ -216,7 +216,7 @@ func readStepInput(file string) (data []byte, rest io.Reader, err error) {
 		}
 	default:
 		if in, err = os.Open(file); err != nil {
-			return nil, nil, workload.Errorf(workload.Invalid, "srun: --input: %w", err).Hint("a file, none or all")
+			return nil, nil, workload.Errorf(workload.Invalid, "srun: --input: %w", err).Hint("give a file name, none or all")
 		}
 		defer in.Close() // A file is always read to its end.
 	}

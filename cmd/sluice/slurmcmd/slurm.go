@@ -34,11 +34,11 @@ func ToolName(argv0 string) string {
 // Command returns the command `sluice slurm`.
 func Command(a *command.App) *cobra.Command {
 	cmd := command.Noun("slurm", "Slurm's commands: "+strings.Join(slurm.Tools, ", "))
-	cmd.Long = "Slurm's commands, for scripts and habits: sluice slurm sbatch job.sh. A symbolic\n" +
-		"link of the command's name to this program does the same. Servers are found by\n" +
-		"SLUICE_ADDR, SLUICE_CACERT and SLUICE_TOKEN or the context file."
+	cmd.Long = "Run Slurm's commands on Sluice, such as sluice slurm sbatch job.sh. A symbolic\n" +
+		"link to this program that is named after the command does the same. Servers are\n" +
+		"found by SLUICE_ADDR, SLUICE_CACERT and SLUICE_TOKEN or the context file."
 	for _, name := range slurm.Tools {
-		cmd.AddCommand(&cobra.Command{Use: name, Short: "As Slurm's " + name, DisableFlagParsing: true,
+		cmd.AddCommand(&cobra.Command{Use: name, Short: "Sluice's version of Slurm's " + name, DisableFlagParsing: true,
 			RunE: func(cmd *cobra.Command, args []string) error { return RunTool(cmd.Context(), a, name, args) }})
 	}
 	cmd.AddCommand(&cobra.Command{Use: "image IMAGE", Hidden: true, Args: command.Arguments("IMAGE"), RunE: func(cmd *cobra.Command, args []string) error { // The program sluice-slurm calls this to resolve an image's tag.

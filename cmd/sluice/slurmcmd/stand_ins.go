@@ -52,7 +52,7 @@ func nvidiaSMIStandIn(_ context.Context, a *command.App, args []string) error {
 	}
 	if query == nil {
 		if len(args) > 0 {
-			return workload.Errorf(workload.Invalid, "nvidia-smi %s: this node has none, and a stand-in that knows -L and --query-gpu", strings.Join(args, " "))
+			return workload.Errorf(workload.Invalid, "nvidia-smi %s: not installed on this node; Sluice's stand-in supports only -L and --query-gpu", strings.Join(args, " "))
 		}
 		query = []string{"index", "name", "uuid"}
 	}

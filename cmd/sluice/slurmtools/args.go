@@ -173,4 +173,4 @@ func (a *app) printHelp(tool string, known []slurmOption) {
 }
 
 // oneCluster is the warning for options that select a cluster.
-const oneCluster = "is not looked at: the servers that are asked are one cluster"
+const oneCluster = "is ignored: the servers that are asked are one cluster"

@@ -14,7 +14,7 @@ import (
 var seffOptions = []slurmOption{
 	{names: "help", short: 'h'},
 	{names: "debug", short: 'd', warning: "changes nothing: sluice job show -o json has the figures"},
-	{names: "format", short: 'f', takes: hasValue, warning: "is not looked at, as in Slurm's"},
+	{names: "format", short: 'f', takes: hasValue, warning: "is ignored, as in Slurm's"},
 }
 
 // seff prints how much of its allocation a job used, in the lines of Slurm's script. It adds lines for

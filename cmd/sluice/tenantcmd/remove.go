@@ -26,7 +26,7 @@ func removeCommand(a *command.App) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "remove TENANT",
-		Short: "Remove a tenant with all that it has, and keep its books",
+		Short: "Remove a tenant with its jobs, secrets and tokens; its books stay",
 		Long: "Remove a tenant with its jobs, services, reservations, secrets, snapshots of code,\n" +
 			"bindings, targets and tokens. The nodes delete its homes, logs and local checkpoints.\n" +
 			"A node that is away does so when it is back. The books and the audit stay.\n\n" +
@@ -63,8 +63,8 @@ func removeCommand(a *command.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&req.DryRun, "dry-run", false, "only show what would be removed")
-	cmd.Flags().StringVarP(&req.Comment, "comment", "m", "", "why, for the record")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().StringVarP(&req.Comment, "comment", "m", "", "reason to record in the audit log")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	return cmd
 }
 

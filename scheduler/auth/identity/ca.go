@@ -84,11 +84,11 @@ func newTrust(cluster string, issues *x509.Certificate) Trust {
 func ParseTrust(der []byte) (Trust, error) {
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return Trust{}, workload.Errorf(workload.Invalid, "reading the authority's certificate: %w", err)
+		return Trust{}, workload.Errorf(workload.Invalid, "reading the CA certificate: %w", err)
 	}
 	id, err := ParseIdentity(cert)
 	if err != nil || id.Role != authority || !cert.IsCA {
-		return Trust{}, workload.Errorf(workload.Invalid, "the certificate is not that of a cluster's authority")
+		return Trust{}, workload.Errorf(workload.Invalid, "the certificate is not that of a cluster's certificate authority")
 	}
 	return newTrust(id.Cluster, cert), nil
 }
@@ -102,7 +102,7 @@ func (t Trust) With(ders ...[]byte) error {
 			return err
 		}
 		if other.Cluster != t.Cluster {
-			return workload.Errorf(workload.Denied, "an authority of cluster %s is none of %s", other.Cluster, t.Cluster)
+			return workload.Errorf(workload.Denied, "the certificate authority belongs to cluster %s, not to %s", other.Cluster, t.Cluster)
 		}
 		if !slices.ContainsFunc(all, other.CA().Equal) {
 			all = append(all, other.CA())
@@ -125,7 +125,7 @@ func (t Trust) Also(past ...[]byte) Trust {
 func LoadTrust(file string) (Trust, error) {
 	data, err := os.ReadFile(file)
 	if errors.Is(err, os.ErrNotExist) {
-		return Trust{}, workload.Errorf(workload.NotFound, "no authority's certificate at %s", file).
+		return Trust{}, workload.Errorf(workload.NotFound, "no CA certificate at %s", file).
 			Hint("copy ca.pem from a server's identity directory")
 	}
 	if err != nil {
@@ -179,12 +179,12 @@ func (t Trust) Verify(cert *x509.Certificate, now time.Time, roles ...Role) (Ide
 	}
 	if _, err := cert.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
 		if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
-			return Identity{}, workload.Errorf(workload.Denied, "the certificate of %s is of another cluster, or of an authority that this machine has not learned: %w", id, err)
+			return Identity{}, workload.Errorf(workload.Denied, "the certificate of %s is of another cluster, or of a certificate authority that this machine has not learned: %w", id, err)
 		}
 		return Identity{}, workload.Errorf(workload.Denied, "the certificate of %s: %w", id, err)
 	}
 	if id.Cluster != t.Cluster {
-		return Identity{}, workload.Errorf(workload.Denied, "%s is of another cluster than %s", id, t.Cluster)
+		return Identity{}, workload.Errorf(workload.Denied, "%s belongs to a different cluster than %s", id, t.Cluster)
 	}
 	if !slices.Contains(roles, id.Role) {
 		return Identity{}, workload.Errorf(workload.Denied, "%s does not have the role %v", id, roles)
@@ -228,7 +228,7 @@ func CreateCA(dir, cluster string, now time.Time) (*CA, error) {
 	// that can never issue anything.
 	if err := writeKey(filepath.Join(dir, caKeyFile), key, os.O_EXCL); err != nil {
 		if errors.Is(err, os.ErrExist) {
-			return nil, workload.Errorf(workload.Conflict, "%s already holds an authority", dir)
+			return nil, workload.Errorf(workload.Conflict, "%s already holds a certificate authority", dir)
 		}
 		return nil, err
 	}
@@ -242,7 +242,7 @@ func CreateCA(dir, cluster string, now time.Time) (*CA, error) {
 func newAuthority(cluster string, now time.Time) (Trust, *ecdsa.PrivateKey, error) {
 	id := Identity{Cluster: cluster, Role: authority}
 	if !id.valid() {
-		return Trust{}, nil, workload.Errorf(workload.Invalid, "cluster name %q must be 1 to 63 of a-z, 0-9 and hyphen", cluster)
+		return Trust{}, nil, workload.Errorf(workload.Invalid, "cluster name %q must be 1 to 63 lower-case letters, digits or hyphens", cluster)
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -370,14 +370,14 @@ func (ca *CA) Follow(cert *x509.Certificate, key []byte, others ...*x509.Certifi
 	if key != nil {
 		block, _ := pem.Decode(key)
 		if block == nil {
-			return workload.Errorf(workload.Invalid, "the next authority's key cannot be read")
+			return workload.Errorf(workload.Invalid, "the next certificate authority's key cannot be read")
 		}
 		signer, err := parseKey("the log", block.Bytes)
 		if err != nil {
 			return err
 		}
 		if pub, ok := cert.PublicKey.(*ecdsa.PublicKey); !ok || !pub.Equal(signer.Public()) {
-			return workload.Errorf(workload.Invalid, "the next authority's key does not belong to its certificate")
+			return workload.Errorf(workload.Invalid, "the next certificate authority's key does not belong to its certificate")
 		}
 		ca.Trusting(cert, before...) // both stand in the file while the key changes
 		if err := replaceSecret(filepath.Join(ca.dir, caFile), ca.PEM()); err != nil {
@@ -408,7 +408,7 @@ func (ca *CA) Derive(purpose string) ([]byte, error) {
 	}
 	key, ok := now.first.(*ecdsa.PrivateKey)
 	if !ok {
-		return nil, workload.Errorf(workload.Internal, "the authority's key is no ECDSA key")
+		return nil, workload.Errorf(workload.Internal, "the certificate authority's key is not an ECDSA key")
 	}
 	secret, err := key.Bytes()
 	if err != nil {

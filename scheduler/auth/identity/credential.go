@@ -124,7 +124,7 @@ func (c *Credential) Follow(r *Request, der, issues []byte, others ...[]byte) er
 		return err
 	}
 	if next.Cluster != c.trust.Cluster {
-		return workload.Errorf(workload.Denied, "the certificate is of cluster %s, not of %s", next.Cluster, c.trust.Cluster)
+		return workload.Errorf(workload.Denied, "the certificate belongs to cluster %s, not to %s", next.Cluster, c.trust.Cluster)
 	}
 	c.trust.known.Store(next.known.Load())
 	return c.renew(r.key, der)
@@ -157,7 +157,7 @@ func (t Trust) issuerOf(leaf *x509.Certificate) (*x509.Certificate, error) {
 			return ca, nil
 		}
 	}
-	return nil, workload.Errorf(workload.Invalid, "the certificate is from another authority: %w", err)
+	return nil, workload.Errorf(workload.Invalid, "the certificate is from another certificate authority: %w", err)
 }
 
 // Share has the credential go by what another part of the program trusts. The error is of
@@ -230,7 +230,7 @@ func LoadCredential(dir string) (*Credential, error) {
 	leaf, rest := pem.Decode(rest)
 	ca, rest := pem.Decode(rest)
 	if key == nil || leaf == nil || ca == nil {
-		return nil, workload.Errorf(workload.Invalid, "%s is not a key, a certificate and an authority", file)
+		return nil, workload.Errorf(workload.Invalid, "%s is not a key, a certificate and a certificate authority", file)
 	}
 	signer, err := parseKey(file, key.Bytes)
 	if err != nil {

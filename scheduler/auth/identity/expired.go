@@ -54,7 +54,7 @@ func (t Trust) VerifyExpired(certificate, proof, csr []byte) (Identity, time.Tim
 	}
 	// These are the checks of Verify, except for the time.
 	if _, err := t.issuerOf(cert); id.Cluster != t.Cluster || !id.Role.named() || err != nil {
-		return Identity{}, time.Time{}, workload.Errorf(workload.Denied, "%s is no machine of cluster %s", id, t.Cluster)
+		return Identity{}, time.Time{}, workload.Errorf(workload.Denied, "%s is not a machine of cluster %s", id, t.Cluster)
 	}
 	sum := sha256.Sum256(csr)
 	if key, ok := cert.PublicKey.(*ecdsa.PublicKey); !ok || !ecdsa.VerifyASN1(key, sum[:], proof) {

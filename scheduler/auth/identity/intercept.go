@@ -137,7 +137,7 @@ func (g *Guard) Caller(ctx context.Context) (Caller, error) {
 	md, _ := metadata.FromIncomingContext(ctx)
 	if shown := md.Get("authorization"); len(shown) > 0 {
 		if !secure && (p == nil || g.Plain == nil || !g.Plain(p.Addr)) {
-			return Caller{}, workload.Errorf(workload.Denied, "a token is not taken over a connection without TLS").
+			return Caller{}, workload.Errorf(workload.Denied, "a token is not accepted over a connection without TLS").
 				Hint("replace the token: it was sent in clear")
 		}
 		scheme, token, _ := strings.Cut(shown[0], " ")
@@ -171,7 +171,7 @@ func (g *Guard) Caller(ctx context.Context) (Caller, error) {
 func (g *Guard) admits(c Caller) error {
 	if r, ok := g.Tokens.(Revoker); ok && r.Revoked(c.id, c.issued) {
 		return workload.Errorf(workload.Denied, "%s was shut out of the cluster", c.id).
-			Hint("an admin lets it in again with a new join token")
+			Hint("ask an admin for a new join token")
 	}
 	return nil
 }

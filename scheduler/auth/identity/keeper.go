@@ -30,7 +30,7 @@ const (
 )
 
 func errKeyNotHeld() error {
-	return workload.Errorf(workload.Unavailable, "this server does not hold the authority's key").Hint("sluice cluster authority shows which servers do")
+	return workload.Errorf(workload.Unavailable, "this server does not hold the certificate authority's key").Hint("sluice cluster authority shows which servers do")
 }
 
 // HoldsKey reports whether this machine has the authority's key.
@@ -69,14 +69,14 @@ func (ca *CA) DropKey() error {
 func (ca *CA) StoreKey(key []byte) error {
 	block, _ := pem.Decode(key)
 	if block == nil {
-		return workload.Errorf(workload.Invalid, "the authority's key cannot be read")
+		return workload.Errorf(workload.Invalid, "the certificate authority's key cannot be read")
 	}
 	signer, err := parseKey("another server's answer", block.Bytes)
 	if err != nil {
 		return err
 	}
 	if pub, ok := ca.CA().PublicKey.(*ecdsa.PublicKey); !ok || !pub.Equal(signer.Public()) {
-		return workload.Errorf(workload.Unavailable, "the key is that of another authority")
+		return workload.Errorf(workload.Unavailable, "the key is that of another certificate authority")
 	}
 	file := filepath.Join(ca.dir, caKeyFile)
 	if err := replaceSecret(file, key); err != nil {

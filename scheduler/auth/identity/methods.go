@@ -245,7 +245,7 @@ func Authorize(method string, c Caller) error {
 	}
 	if c.Name == "" {
 		return workload.Errorf(workload.Denied, "you are not logged in: %s needs a token or a certificate", name).
-			Hint("run sluice login, set SLUICE_TOKEN, or use the page's link with its token")
+			Hint("run sluice login, set SLUICE_TOKEN, or use the dashboard's link with its token")
 	}
 	if len(c.Roles) == 0 {
 		return c.unboundError()
@@ -272,7 +272,7 @@ func MayApply(c Caller, kinds []string) error {
 	for _, k := range kinds {
 		if !c.Has(Finance) || k != "Target" {
 			return workload.Errorf(workload.Denied, "%s may not change a %s", c.Actor(), k).
-				Hint("finance changes documents of kind Target; operator and admin change all")
+				Hint("the role finance may change only Target documents; operator and admin may change the others")
 		}
 	}
 	if !c.Has(Finance) {
@@ -287,7 +287,7 @@ func MaySpeakFor(c Caller, role Role, name string) error {
 	if c.TokenID == "" && c.Has(role) && c.Name == name {
 		return nil
 	}
-	return workload.Errorf(workload.Denied, "%s may not speak for %s", c.Actor(), name)
+	return workload.Errorf(workload.Denied, "%s may not act on behalf of %s", c.Actor(), name)
 }
 
 // MayApprove says whether a caller may approve what somebody else changes in documents of

@@ -250,7 +250,7 @@ func (r Rights) CheckSubmit(tenant workload.TenantName, user string) error {
 	switch {
 	case !some && !all:
 		return workload.FieldErrorf(workload.Denied, "tenant", "%s may not submit jobs of tenant %s", r.Actor(), tenant).
-			Hint("an admin lets people in by a RoleBinding: role: submitter, subjects: [%s], scope: {tenant: %s}", r.Actor(), tenant)
+			Hint("ask an admin to apply a RoleBinding: role: submitter, subjects: [%s], scope: {tenant: %s}", r.Actor(), tenant)
 	case user == "" || user == r.Name || here.leads || slices.Contains(here.users, user) || slices.Contains(everywhere.users, user):
 		return nil
 	}
@@ -268,7 +268,7 @@ func (r Rights) CheckSecretAccess(tenant workload.TenantName) error {
 		return nil
 	}
 	return workload.Errorf(workload.Denied, "tenant: %s may not change the secrets of tenant %s", r.Actor(), tenant).
-		Hint("leave the tenant out for a secret of your own jobs, or ask a lead of the tenant")
+		Hint("leave the tenant out for a secret of your own jobs, or ask a tenant admin")
 }
 
 // MayBind checks that a caller may change the bindings. Only admins may, and none may remove their

@@ -52,7 +52,7 @@ func (c Caller) TenantNames() (names []string) {
 func (c Caller) CheckFleetAccess() error {
 	switch {
 	case c.Confined():
-		return workload.Errorf(workload.Denied, "%s belongs to tenant %s, and this is about the whole fleet", c.Actor(), strings.Join(c.TenantNames(), " and ")).
+		return workload.Errorf(workload.Denied, "%s belongs to tenant %s, and may not access the whole fleet", c.Actor(), strings.Join(c.TenantNames(), " and ")).
 			Hint("sluice job list --all shows the tenant's jobs, sluice report pnl --by job their cost")
 	case len(c.Roles) == 0:
 		return c.unboundError()
@@ -62,7 +62,7 @@ func (c Caller) CheckFleetAccess() error {
 
 func (c Caller) unboundError() error {
 	return workload.Errorf(workload.Denied, "%s has no right here: no RoleBinding gives this token a role", c.Actor()).
-		Hint("an admin applies a RoleBinding with subjects: [%s]; see docs/admin/tenants.md", c.Actor())
+		Hint("ask an admin to apply a RoleBinding with subjects: [%s]; see docs/admin/tenants.md", c.Actor())
 }
 
 // Describe lists what the rights allow, so that people can compare two of them.
@@ -76,13 +76,13 @@ func (r Rights) Describe(tenants []workload.TenantName) (words []string) {
 		words = append(words, "the view of the whole fleet")
 	}
 	for _, site := range r.Sites {
-		words = append(words, "orders at site "+string(site))
+		words = append(words, "overrides at site "+string(site))
 	}
 	for _, t := range tenants {
 		submits := slices.Contains(covered(r.Roles), Submitter) && r.CheckSubmit(t, "") == nil
 		switch {
 		case submits && r.Can(Control, Job{Tenant: t}):
-			words = append(words, "jobs and secrets of tenant "+string(t), "the lead of tenant "+string(t))
+			words = append(words, "jobs and secrets of tenant "+string(t), "the admin role of tenant "+string(t))
 		case submits:
 			words = append(words, "jobs and secrets of tenant "+string(t))
 		case r.Confined() && r.Sees(t):

@@ -90,7 +90,7 @@ func EnrollTLS(pin [sha256.Size]byte) *tls.Config {
 				_, err = t.Verify(s.PeerCertificates[0], time.Now(), Server)
 				return err
 			}
-			return workload.Errorf(workload.Denied, "the server is not of the cluster that the join token is for").
+			return workload.Errorf(workload.Denied, "the server does not belong to the cluster that the join token is for").
 				Hint("check the server's address, or ask for a new token")
 		},
 	}

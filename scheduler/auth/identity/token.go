@@ -52,7 +52,7 @@ func NewJoinToken(t Trust, role Role, name, by string, now, expires int64) (Join
 	case role != Agent && role != Server:
 		return JoinToken{}, TokenRecord{}, workload.Errorf(workload.Invalid, "a join token is for a node or a server, not for %q", role)
 	case name != "" && !workload.ValidName(name):
-		return JoinToken{}, TokenRecord{}, workload.Errorf(workload.Invalid, "name %q must be 1 to 63 of a-z, 0-9 and hyphen", name)
+		return JoinToken{}, TokenRecord{}, workload.Errorf(workload.Invalid, "name %q must be 1 to 63 lower-case letters, digits or hyphens", name)
 	case expires <= now:
 		return JoinToken{}, TokenRecord{}, workload.Errorf(workload.Invalid, "a join token must expire later than now")
 	}
@@ -197,7 +197,7 @@ func hashHex(b []byte) string {
 func ParseBearer(s string) (Proof, error) {
 	if strings.HasPrefix(s, joinPrefix+".") {
 		return Proof{}, workload.Errorf(workload.Denied, "this is a join token, which only admits a machine").
-			Hint("people have others: sluice token person NAME --role ROLE")
+			Hint("create a token for a person: sluice token person NAME --role ROLE")
 	}
 	parts := strings.Split(s, "_")
 	secret := make([]byte, secretBytes)

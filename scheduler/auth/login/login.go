@@ -77,15 +77,15 @@ func New(c Config) (*Provider, error) {
 	u, err := url.Parse(c.Issuer)
 	switch {
 	case err != nil || u.Host == "" || (u.Scheme != "https" && (u.Scheme != "http" || !Loopback(u.Host))):
-		return nil, workload.Errorf(workload.Invalid, "--oidc-issuer %q is no https address", c.Issuer).Hint("it is the issuer as the provider names it, such as https://login.example.org/realms/main")
+		return nil, workload.Errorf(workload.Invalid, "--oidc-issuer %q is not an https address", c.Issuer).Hint("it is the issuer as the provider names it, such as https://login.example.org/realms/main")
 	case c.Client == "":
-		return nil, workload.Errorf(workload.Invalid, "--oidc-client is missing").Hint("it is the id under which the provider knows this cluster")
+		return nil, workload.Errorf(workload.Invalid, "--oidc-client is missing").Hint("give this cluster's client id at the login provider")
 	case c.Life < time.Minute || c.Life > 30*24*time.Hour:
 		return nil, workload.Errorf(workload.Invalid, "--oidc-life must be from 1m to 720h, not %s", c.Life)
 	}
 	if c.URL != "" {
 		if u, err = url.Parse(c.URL); err != nil || (u.Scheme != "https" && (u.Scheme != "http" || !Loopback(u.Host))) {
-			return nil, workload.Errorf(workload.Invalid, "--public-url %q is no https address", c.URL)
+			return nil, workload.Errorf(workload.Invalid, "--public-url %q is not an https address", c.URL)
 		}
 		c.URL = strings.TrimSuffix(c.URL, "/")
 	}
@@ -218,7 +218,7 @@ func (p *Provider) secret() []oauth2.AuthCodeOption {
 func (p *Provider) Device(ctx context.Context) (d *oauth2.DeviceAuthResponse, err error) {
 	err = p.call(ctx, func(ctx context.Context, found *oidc.Provider) error {
 		if found.Endpoint().DeviceAuthURL == "" {
-			return workload.Errorf(workload.Invalid, "the login provider has no device grant (RFC 8628)").Hint("log in on the page, or use a token")
+			return workload.Errorf(workload.Invalid, "the login provider has no device grant (RFC 8628)").Hint("log in on the dashboard, or use a token")
 		}
 		d, err = p.oauth(found, "").DeviceAuth(ctx, p.secret()...)
 		return err
@@ -301,7 +301,7 @@ func addUserInfo(ctx context.Context, found *oidc.Provider, token *oauth2.Token,
 		return err
 	}
 	if info.Subject != subject {
-		return workload.Errorf(workload.Denied, "the login provider's words are of two people").Hint("log in again")
+		return workload.Errorf(workload.Denied, "the login provider's answers name two different people").Hint("log in again")
 	}
 	for name, value := range more { // Order does not matter.
 		if _, signed := claims[name]; !signed {

@@ -57,9 +57,9 @@ func Refusal(code, description string) error {
 	next := "log in again"
 	switch code {
 	case "invalid_scope":
-		next = "an admin names the scopes that this provider has: --oidc-scopes"
+		next = "ask an admin to set --oidc-scopes to scopes that this provider supports"
 	case "invalid_client", "unauthorized_client":
-		next = "an admin checks --oidc-client and SLUICE_OIDC_SECRET, and lets that client use this way to log in"
+		next = "ask an admin to check --oidc-client and SLUICE_OIDC_SECRET, and to allow this login flow for that client"
 	}
 	return workload.Errorf(workload.Denied, "the login provider refuses: %.400s", strings.TrimSpace(code+" "+description)).Hint("%s", next)
 }

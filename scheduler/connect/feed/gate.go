@@ -22,8 +22,8 @@ func (p *Poller) gate(d config.Document, point tabular.Point, o market.Observati
 	}{{d.Feed.Gate.Min, "below gate.min", -1}, {d.Feed.Gate.Max, "above gate.max", 1}} {
 		bound, ok := new(big.Rat).SetString(limit.text)
 		if limit.text != "" && ok && value != nil && value.Cmp(bound) == limit.beyond {
-			return workload.Errorf(workload.Invalid, "%s is %s %s: it is not believed", point.Value, limit.word, limit.text).
-				Hint("look at the source; if the value is right, move the limit")
+			return workload.Errorf(workload.Invalid, "%s is %s %s: the value is rejected as implausible", point.Value, limit.word, limit.text).
+				Hint("check the source; if the value is right, change gate.min or gate.max")
 		}
 	}
 	if d.Feed.Gate.Min != "" || d.Feed.Gate.Max != "" {
@@ -58,5 +58,5 @@ func agreedValue(said []market.Observation, agree int) (market.Observation, erro
 		}
 	}
 	return market.Observation{}, workload.Errorf(workload.Unavailable, "fewer than %d sources agree within 5 %%: %d have a value", agree, len(said)).
-		Hint("look at the sources, or lower gate.agree")
+		Hint("check the sources, or lower gate.agree")
 }

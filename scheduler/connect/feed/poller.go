@@ -172,7 +172,7 @@ func (p *Poller) feed(ctx context.Context, set *config.Set, d config.Document, n
 func (p *Poller) Series(ctx context.Context, set *config.Set, name string, now workload.Instant) (s tabular.Series, source string, err error) {
 	d, found := set.Lookup(config.Key{Kind: config.KindFeed, Name: name})
 	if prices, _ := set.Get(config.Key{Kind: config.KindPrices, Name: name}); !found && prices.Prices != nil {
-		return tabular.Series{}, "", workload.Errorf(workload.Invalid, "%s is no feed", prices.Key()).Hint("name one of its feeds: %s", tabular.JoinNames(prices.Feeds()))
+		return tabular.Series{}, "", workload.Errorf(workload.Invalid, "%s is not a feed", prices.Key()).Hint("name one of its feeds: %s", tabular.JoinNames(prices.Feeds()))
 	}
 	if !found {
 		return tabular.Series{}, "", workload.Errorf(workload.NotFound, "there is no feed %.100q", name).Hint("sluice policy get Feed")

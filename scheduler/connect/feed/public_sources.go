@@ -202,7 +202,7 @@ func readMempool(q *publicQuery) (*big.Rat, error) {
 	}
 	blocks := end.Add(end.Sub(end, start), big.NewRat(1, 1))
 	if blocks.Sign() <= 0 {
-		return nil, workload.Errorf(workload.Unavailable, "endBlock lies before startBlock")
+		return nil, workload.Errorf(workload.Unavailable, "endBlock is before startBlock")
 	}
 	return total.Quo(total, blocks.Mul(blocks, big.NewRat(satoshisPerBitcoin, 1))), nil
 }

@@ -113,7 +113,7 @@ func (w *web) refresh(ctx context.Context, r request, p *page, now workload.Inst
 	until := w.hosts[host]
 	w.mu.Unlock()
 	if time.Now().Before(until) {
-		p.err = workload.Errorf(workload.Unavailable, "%s wants not to be asked before %s", host, until.UTC().Format(time.RFC3339))
+		p.err = workload.Errorf(workload.Unavailable, "%s limits the request rate; the next try is at %s", host, until.UTC().Format(time.RFC3339))
 		return p.err
 	}
 	ctx, cancel := context.WithTimeout(ctx, urlDeadline)
@@ -232,7 +232,7 @@ var feedClient = &http.Client{
 // checkAddress refuses multicast, unspecified and link-local addresses. Clouds serve credentials on the latter.
 func checkAddress(a netip.Addr) error {
 	if a = a.Unmap(); a.IsLinkLocalUnicast() || a.IsMulticast() || a.IsUnspecified() {
-		return fmt.Errorf("%s is no address for a feed", a)
+		return fmt.Errorf("%s is not an address for a feed", a)
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func Listen(ctx context.Context, b Broker, topics []string, subscribed func(), e
 	for _, topic := range topics {
 		asked := client.Subscribe(topic, 0, receive)
 		if !asked.WaitTimeout(stepTimeout) || asked.Error() != nil || asked.(*paho.SubscribeToken).Result()[topic] == refused {
-			return workload.Errorf(workload.Unavailable, "%s does not take the subscription to %s", b.URL, topic).Hint("look at the user's rights at the broker")
+			return workload.Errorf(workload.Unavailable, "%s refuses the subscription to %s", b.URL, topic).Hint("check the user's rights at the broker")
 		}
 	}
 	subscribed()

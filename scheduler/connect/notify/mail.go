@@ -70,7 +70,7 @@ func (s Sender) sendSMTP(ctx context.Context, r Route, m Message) error {
 	}
 	hello := cmp.Or(r.Hello, ownName(raw.LocalAddr()))
 	if err := c.Hello(hello); err != nil {
-		return workload.Errorf(workload.Unavailable, "the greeting as %s: %w", hello, err).Hint("hello in the file of notifications gives another name")
+		return workload.Errorf(workload.Unavailable, "the greeting as %s: %w", hello, err).Hint("set another host name with the key hello in the --notify file")
 	}
 	if offered, _ := c.Extension("STARTTLS"); offered && conn == raw {
 		if err := c.StartTLS(security); err != nil {
@@ -95,7 +95,7 @@ func (s Sender) sendSMTP(ctx context.Context, r Route, m Message) error {
 	}
 	if err := c.Rcpt(to.Address); err != nil {
 		if reply, ok := errors.AsType[*textproto.Error](err); ok && reply.Code >= 500 {
-			return workload.Errorf(workload.NotFound, "%w", err).Hint("correct the address, or take it out of the file of notifications")
+			return workload.Errorf(workload.NotFound, "%w", err).Hint("correct the address, or take it out of the --notify file")
 		}
 		return err
 	}
@@ -130,7 +130,7 @@ func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(ho
 // logIn uses the first mechanism that the server offers and the route has a secret for.
 func (r Route) logIn(ctx context.Context, c *smtp.Client, host string) error {
 	if _, secure := c.TLSConnectionState(); !secure && !isLoopback(host) {
-		return workload.Errorf(workload.Unavailable, "it offers no TLS, and a login would travel in the clear").Hint("take its port 587 or 465")
+		return workload.Errorf(workload.Unavailable, "the mail server offers no TLS, so the password would be sent unencrypted").Hint("use the mail server's port 587 or 465")
 	}
 	_, list := c.Extension("AUTH")
 	offers := func(mechanism string) bool { return slices.Contains(strings.Fields(strings.ToUpper(list)), mechanism) }

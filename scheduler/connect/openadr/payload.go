@@ -58,7 +58,7 @@ func (e *Event) watts(payloadType string, value any, levels []int64) (watts int6
 	case n == 0:
 		return unbound, label, nil
 	case len(levels) == 0:
-		return 0, "", fmt.Errorf("it says %s, and openadr.levels names no bound", label)
+		return 0, "", fmt.Errorf("it says %s, and openadr.levels names no power cap", label)
 	}
 	return levels[min(int(n), len(levels))-1], label, nil
 }

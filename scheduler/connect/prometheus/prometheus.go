@@ -46,10 +46,10 @@ func (s Server) Sum(ctx context.Context, query string, series int) (Sample, erro
 	case err != nil:
 		return Sample{}, err
 	case n == 0:
-		return Sample{}, workload.Errorf(workload.Unavailable, "the query gives no series").Hint("look at the exporter, and at meter.query")
+		return Sample{}, workload.Errorf(workload.Unavailable, "the query gives no series").Hint("check the exporter, and at meter.query")
 	case n != series:
 		return Sample{}, workload.Errorf(workload.Unavailable, "the query gives %d series instead of %d", n, series).
-			Hint("look at the exporter, or set meter.series to the number that must add up")
+			Hint("check the exporter, or set meter.series to the number that must add up")
 	}
 	sum := Sample{Taken: got.at}
 	for _, value := range got.values {
@@ -137,7 +137,7 @@ func parse(body []byte, status string) (result, error) {
 	case answer.Data.ResultType == "vector":
 		err = json.Unmarshal(answer.Data.Result, &all)
 	default:
-		return result{}, workload.Errorf(workload.Invalid, "the query gives a %.20s instead of present values", answer.Data.ResultType).Hint("leave the range out of meter.query")
+		return result{}, workload.Errorf(workload.Invalid, "the query gives a %.20s instead of an instant vector", answer.Data.ResultType).Hint("leave the range out of meter.query")
 	}
 	if err != nil {
 		return result{}, malformed
@@ -147,7 +147,7 @@ func parse(body []byte, status string) (result, error) {
 		text, _ := one.Value[1].(string)
 		value, err := strconv.ParseFloat(text, 64)
 		if !timed || err != nil || math.IsNaN(value) || math.IsInf(value, 0) {
-			return result{}, workload.Errorf(workload.Unavailable, "the query gives %.40q, which is no number", text).Hint("look at the exporter, and at meter.query")
+			return result{}, workload.Errorf(workload.Unavailable, "the query gives %.40q, which is no number", text).Hint("check the exporter, and at meter.query")
 		}
 		out.at, out.values = at, append(out.values, value)
 	}

@@ -44,7 +44,7 @@ func New(ctx context.Context, address, server, version string, log *slog.Logger)
 		return nil, nil
 	}
 	if u, err := url.Parse(address); err != nil || u.Host == "" || u.Port() == "" || (u.Scheme != "http" && u.Scheme != "https") {
-		return nil, workload.Errorf(workload.Invalid, "traces: %.200q is no address of a collector", address).Hint("it is written http://127.0.0.1:4317, or https:// for one with TLS")
+		return nil, workload.Errorf(workload.Invalid, "traces: %.200q is not an address of a collector", address).Hint("write it as http://127.0.0.1:4317, or https:// for one with TLS")
 	}
 	exporter, err := otlptracegrpc.New(ctx, otlptracegrpc.WithEndpointURL(address))
 	if err != nil {

@@ -39,7 +39,7 @@ func (g *Gate) CheckStart(j *state.Job) error {
 	}
 	if bound := g.TermsOf(j).MaxLease; j.Spec.Limits.Lease > bound {
 		return workload.FieldErrorf(workload.Denied, keyLease, "tenant %s may ask for at most %s", j.Spec.Tenant, workload.FormatSpan(bound)).
-			Hint("write a shorter one, or have an admin raise limits.maxLease of the Tenant")
+			Hint("ask for a shorter lease, or have an admin raise limits.maxLease of the Tenant")
 	}
 	run := &j.Spec.Run
 	if run.User == "" && len(run.Mounts) == 0 {

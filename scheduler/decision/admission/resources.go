@@ -71,7 +71,7 @@ func (r *request) checkReachable() error {
 	if profile != workload.ProfileSealed {
 		return nil
 	}
-	return workload.FieldErrorf(workload.Invalid, "run.isolation", "is sealed, by the job or its Tenant, so no request would reach a replica").
+	return workload.FieldErrorf(workload.Invalid, "run.isolation", "is sealed (no network) in the job or its Tenant, so no request would reach a replica").
 		Hint("use the profile training or strict")
 }
 

@@ -26,7 +26,7 @@ func (r *request) checkReserve() error {
 		return nil
 	}
 	return workload.FieldErrorf(workload.Denied, "reserve", "%s may not reserve GPUs, as that stops the jobs of others", r.caller.Actor()).
-		Hint("an operator or admin submits the job for your tenant")
+		Hint("ask an operator or admin to submit the job for your tenant")
 }
 
 // checkSuspension keeps suspension to operators, as Slurm does: a suspended job keeps its devices past

@@ -73,7 +73,7 @@ func (c *Capacity) refuseOnlyParts(spec workload.Spec) *workload.Error {
 	for _, group := range c.groups {
 		if state.Eligible(spec, group.kind) {
 			return workload.FieldErrorf(workload.Invalid, "gang.gpus", "the job asks for whole GPUs, and only parts fit, such as %s", group.kind.Model).
-				Hint("ask for one part with gang: {gpus: 1, part: 25%%}, or with --gres=shard:1; the card's DeviceProfile needs parts: true")
+				Hint("ask for one GPU slice with gang: {gpus: 1, part: 25%%}, or with --gres=shard:1; the card's DeviceProfile needs parts: true")
 		}
 	}
 	return nil

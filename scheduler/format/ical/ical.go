@@ -50,7 +50,7 @@ func Days(data []byte, zone *time.Location, first, last config.Date) ([]Entry, e
 	}
 	cal, err := ics.ParseCalendar(bytes.NewReader(data))
 	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "is no iCalendar file: %.200s", err)
+		return nil, workload.Errorf(workload.Invalid, "is not an iCalendar file: %.200s", err)
 	}
 	r := newReader(cal, zone, first, last)
 	for _, visit := range []func(*ics.ComponentBase) error{r.noteMoved, r.event} {
@@ -266,7 +266,7 @@ func (r *reader) length(e *ics.ComponentBase, start moment) (length time.Duratio
 	case lasts != "":
 		parts := duration.FindStringSubmatch(lasts)
 		if parts == nil {
-			return 0, fmt.Errorf("DURATION: %q is no duration such as PT2H", lasts)
+			return 0, fmt.Errorf("DURATION: %q is not a duration such as PT2H", lasts)
 		}
 		for i, unit := range []time.Duration{7 * 24 * time.Hour, 24 * time.Hour, time.Hour, time.Minute, time.Second} {
 			n, _ := strconv.Atoi(parts[i+1])

@@ -111,7 +111,7 @@ var offset = pattern.New(`^([+-])(\d\d)(\d\d)(\d\d)?$`)
 func parseOffset(text string) (seconds int, err error) {
 	parts := offset.FindStringSubmatch(text)
 	if parts == nil {
-		return 0, fmt.Errorf("%.20q is no offset such as +0100", text)
+		return 0, fmt.Errorf("%.20q is not an offset such as +0100", text)
 	}
 	for _, part := range parts[2:] {
 		n, _ := strconv.Atoi(part) // An empty part is 0.

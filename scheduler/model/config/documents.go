@@ -16,24 +16,24 @@ type Amount struct {
 // Cluster holds what is the same everywhere. There is at most one, and its
 // name is "default". Set.Cluster fills in what it leaves out.
 type Cluster struct {
-	Currency    string        `json:"currency,omitempty" doc:"currency,currency,=USD,the accounting currency: all amounts in the policy use it; it is fixed once money is booked"`
+	Currency    string        `json:"currency,omitempty" doc:"currency,currency,=USD,the currency of the books: all amounts in the policy use it; it is fixed once money is booked"`
 	MaxGrace    time.Duration `json:"max_grace,omitempty" doc:"maxGrace,span,=10m,the longest time that a stopping job gets to save"`
 	MiningLease time.Duration `json:"mining_lease,omitempty" doc:"miningLease,span,=24h,how long nodes keep mining without contact to a server"`
 	// MinDwell and Horizon go by the market clock.
 	MinDwell  time.Duration  `json:"min_dwell,omitempty" doc:"minDwell,span,=10m,how long a device keeps its use before a better price may change it; new jobs need not wait"`
 	Horizon   time.Duration  `json:"horizon,omitempty" doc:"horizon,span,=1h,a change of use has to earn back its cost within this time"`
-	PriceHold *time.Duration `json:"price_hold,omitempty" since:"12" doc:"priceHold,span,24h,how long decisions go on by a coin's last figures after they went stale; the books mark that time as unpriced; 0s ends mining with the price"`
+	PriceHold *time.Duration `json:"price_hold,omitempty" since:"12" doc:"priceHold,span,24h,how long Sluice keeps using a coin's last price after it goes stale; the books mark that time as unpriced; 0s stops mining at once"`
 	// MaxMoves holds back nothing that has to stop.
 	MaxMoves       int     `json:"max_moves,omitempty" doc:"maxMoves,int,no limit,how many devices may change their use in one round; 0: no limit"`
-	MaxPreemptions *int    `json:"max_preemptions,omitempty" doc:"maxPreemptions,int,no limit,how many running jobs a round should stop at most; targets and other limits take precedence"`
-	CashFloor      *Amount `json:"cash_floor,omitempty" doc:"cashFloor,per:h,none,the cash that should remain each hour after all energy costs, from jobs and from coins whose risk.convert is not never"`
-	SecondCloser   bool    `json:"second_closer,omitempty" doc:"secondCloser,bool,=false,a month of the books is closed only once another person has closed it as well (sluice report close)"`
+	MaxPreemptions *int    `json:"max_preemptions,omitempty" doc:"maxPreemptions,int,no limit,how many running jobs one scheduling round should stop at most; targets and other limits take precedence"`
+	CashFloor      *Amount `json:"cash_floor,omitempty" doc:"cashFloor,per:h,none,the minimum cash left each hour after energy costs; it counts jobs, and coins whose risk.convert is not never"`
+	SecondCloser   bool    `json:"second_closer,omitempty" doc:"secondCloser,bool,=false,require a second person to confirm the closing of a month (sluice report close)"`
 	// SecondApprover lists kinds of document. What guards them, here, is guarded with them.
 	SecondApprover []string `json:"second_approver,omitempty" doc:"secondApprover,enum:Calendar|Coin|DeviceProfile|Feed|Miner|Pool|RoleBinding|Signal|Site|Target|Tariff|Tenant|Wallet,none,kinds of document whose changes wait until another person has approved them (sluice policy approve); secondApprover and payout then wait as well"`
 	Payout         *Payout  `json:"payout,omitempty" doc:"payout,,nobody signs,the key that signs the miners' wallets; nodes then mine for no other wallet, whatever a server says"`
-	Bindings       string   `json:"bindings,omitempty" since:"11" doc:"bindings,enum:required|optional,required in a new cluster and optional in an upgraded one,required: a token has no right without a RoleBinding, unless its role is admin or metrics, and a tenant's people see their tenant alone"`
-	TenantLimits   string   `json:"tenant_limits,omitempty" since:"12" doc:"tenantLimits,enum:enforced|off,enforced in a new cluster and off in an upgraded one,enforced: with two or more Tenants besides default each gets the default limits, and past use counts in the queue; limits that a Tenant sets hold in any case"`
-	BehaveAs       string   `json:"behave_as,omitempty" since:"13" doc:"behaveAs,enum:preview-1|preview-2|preview-3|preview-4,the release with which the cluster began,the release for which your scripts were written: the cluster has the behaviours and defaults of one that was upgraded from it"`
+	Bindings       string   `json:"bindings,omitempty" since:"11" doc:"bindings,enum:required|optional,required in a new cluster and optional in an upgraded one,with required, a token has no permissions without a RoleBinding, unless its role is admin or metrics, and a tenant's people see their tenant alone"`
+	TenantLimits   string   `json:"tenant_limits,omitempty" since:"12" doc:"tenantLimits,enum:enforced|off,enforced in a new cluster and off in an upgraded one,with enforced, each Tenant gets the default limits once there are two besides default, and past use affects the queue; a Tenant's own limits always apply"`
+	BehaveAs       string   `json:"behave_as,omitempty" since:"13" doc:"behaveAs,enum:preview-1|preview-2|preview-3|preview-4,the release with which the cluster began,the earlier release whose behaviour and defaults the cluster keeps, for scripts that were written for it"`
 	// Retire takes the names of package legacy.
 	Retire []string `json:"retire,omitempty" since:"12" doc:"retire,enum:all|root-checkpoint-dirs|cancel-signal|eager-deadlines|shared-steps|no-default-ramp|free-node-moves|operator-finance|orders-in-etcd|lenient-requests|swagger-2|unknown-places|lenient-filters|resume-by-name|first-of-array|plain-torchrun|all-attempts|no-trials|no-price-hold,none,the behaviours of earlier releases that this upgraded cluster gives up; sluice doctor names what depends on each"`
 
@@ -43,59 +43,59 @@ type Cluster struct {
 
 // Payout is the key of those who own the wallets. No server has its private half.
 type Payout struct {
-	Key    string      `json:"key" doc:"key,word,required,its public half, as sluice wallet keygen prints it"`
+	Key    string      `json:"key" doc:"key,word,required,the public key, as sluice wallet keygen prints it"`
 	Before []PayoutKey `json:"before,omitempty" doc:"before,,none,the earlier keys, newest first; their signatures let nodes switch to the current key"`
 }
 
 // PayoutKey is a key that has signed the one that followed it.
 type PayoutKey struct {
-	Key       string `json:"key" doc:"key,word,required,the public half of the older key"`
+	Key       string `json:"key" doc:"key,word,required,the older public key"`
 	Signature string `json:"signature" doc:"signature,word,required,the older key's signature of its successor (sluice wallet sign --old-key)"`
 }
 
 // Site is one place with one meter and one time zone.
 type Site struct {
-	Zone        string       `json:"zone" doc:"zone,zone,required,the time zone in which its tariff, calendars and quota are read"`
-	Territory   string       `json:"territory,omitempty" doc:"territory,territory,none,its location, for calendars: a calendar for RU also applies in RU-IRK"`
-	Power       SitePower    `json:"power" doc:"power,,required,its power limits, as a whole and by hall and rack; needs a cap, cooling or halls"`
-	Tariff      string       `json:"tariff,omitempty" doc:"tariff,name,none,the Tariff that prices its energy; without a tariff nothing is mined here"`
+	Zone        string       `json:"zone" doc:"zone,zone,required,the time zone in which the site's tariff, calendars and quota are read"`
+	Territory   string       `json:"territory,omitempty" doc:"territory,territory,none,the site's location, for calendars: a calendar for RU also applies in RU-IRK"`
+	Power       SitePower    `json:"power" doc:"power,,required,the site's power limits, as a whole and by hall and rack; needs a cap, cooling or halls"`
+	Tariff      string       `json:"tariff,omitempty" doc:"tariff,name,none,the Tariff that prices the site's energy; without a tariff nothing is mined here"`
 	BillingDay  int          `json:"billing_day,omitempty" since:"13" doc:"billingDay,int,1,the day on which the meter is read and a billing month begins; peaks, tiers and monthly fees count from it"`
-	EnergyQuota *EnergyQuota `json:"energy_quota,omitempty" doc:"energyQuota,,none,how much energy it may use in a period"`
+	EnergyQuota *EnergyQuota `json:"energy_quota,omitempty" doc:"energyQuota,,none,how much energy the site may use in a period"`
 	LegalEntity string       `json:"legal_entity,omitempty" doc:"legalEntity,text,none,the company that earns and pays the site's money; reports can be grouped by entity"`
 	SharedPaths []string     `json:"shared_paths,omitempty" doc:"sharedPaths,path,none,directories that every node here sees: a job that saves there can resume on any node"`
 }
 
 // SitePower is the site's tree of power zones: site, halls, racks.
 type SitePower struct {
-	Cap                   int64    `json:"cap,omitempty" doc:"cap,watts,no limit,the most that the site may draw, at its meter; 0W: no limit"`
+	Cap                   int64    `json:"cap,omitempty" doc:"cap,watts,no limit,the power cap of the site, at its meter; 0W: no limit"`
 	Cooling               *Cooling `json:"cooling,omitempty" doc:"cooling,,adds nothing,the extra draw for cooling, in halls without their own value"`
-	Halls                 []Hall   `json:"halls,omitempty" doc:"halls,,none,its halls; each node names its own (sluice agent --hall)"`
+	Halls                 []Hall   `json:"halls,omitempty" doc:"halls,,none,the site's halls; each node names its own (sluice agent --hall)"`
 	OwnIsolatedGeneration bool     `json:"own_isolated_generation,omitempty" doc:"ownIsolatedGeneration,bool,=false,the site generates its own power, off the grid; a Calendar may exempt such sites"`
-	Ramp                  int64    `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,see fleet/asics.md,how fast jobs and mining may start at the site, at the meter; by default jobs start at once, and miners at half of their draw a minute and at least 60kW/min"`
+	Ramp                  int64    `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,see fleet/asics.md,how fast the site's draw may rise at the meter; by default jobs start at once, and miners add half of their draw a minute, at least 60kW/min"`
 
 	Transformers []Transformer `json:"transformers,omitempty" since:"11" doc:"transformers,,none,groups of halls or racks that share a ramp or a meter"`
 }
 
 // Transformer feeds some halls or racks, which share its ramp and its meter.
 type Transformer struct {
-	Name  string   `json:"name" doc:"name,name,required,its name"`
-	Feeds []string `json:"feeds" doc:"feeds,word,required,the halls that it feeds, or single racks as HALL/RACK"`
-	Ramp  int64    `json:"ramp" doc:"ramp,ramp,no limit,how fast jobs and mining may start behind it, at the meter"`
+	Name  string   `json:"name" doc:"name,name,required,the transformer's name"`
+	Feeds []string `json:"feeds" doc:"feeds,word,required,the halls that the transformer feeds, or single racks as HALL/RACK"`
+	Ramp  int64    `json:"ramp" doc:"ramp,ramp,no limit,how fast the draw behind the transformer may rise, at the meter"`
 }
 
 // Hall is one cooling loop. Nodes say themselves which hall they stand in.
 type Hall struct {
-	Name    workload.HallName `json:"name" doc:"name,name,required,its name, as the agents' flags give it"`
-	Cap     int64             `json:"cap,omitempty" doc:"cap,watts,no limit,the most that the hall may draw, at the meter; 0W: no limit"`
+	Name    workload.HallName `json:"name" doc:"name,name,required,the hall's name, as the agents' flags give it"`
+	Cap     int64             `json:"cap,omitempty" doc:"cap,watts,no limit,the power cap of the hall, at the meter; 0W: no limit"`
 	Cooling *Cooling          `json:"cooling,omitempty" doc:"cooling,,the site's,the extra draw for cooling in this hall"`
-	Racks   []Rack            `json:"racks,omitempty" doc:"racks,,none,its racks that have a limit; each node names its own (sluice agent --rack)"`
-	Ramp    int64             `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,the site's alone,how fast jobs and mining may start in the hall, at the meter"`
+	Racks   []Rack            `json:"racks,omitempty" doc:"racks,,none,the hall's racks that have a limit; each node names its own (sluice agent --rack)"`
+	Ramp    int64             `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,the site's alone,how fast the hall's draw may rise, at the meter"`
 }
 
 // Rack may have a cap of its own.
 type Rack struct {
-	Name workload.RackName `json:"name" doc:"name,name,required,its name, as the agents' flags give it"`
-	Cap  int64             `json:"cap,omitempty" doc:"cap,watts,no limit,the most that the rack may draw, at the meter; 0W: no limit"`
+	Name workload.RackName `json:"name" doc:"name,name,required,the rack's name, as the agents' flags give it"`
+	Cap  int64             `json:"cap,omitempty" doc:"cap,watts,no limit,the power cap of the rack, at the meter; 0W: no limit"`
 }
 
 // Cooling gives the power usage effectiveness, in ppm (1_280_000 = 1.28): a
@@ -113,7 +113,7 @@ type CurvePoint struct {
 
 // EnergyQuota bounds the energy of a period in the site's zone.
 type EnergyQuota struct {
-	Amount int64  `json:"amount" doc:"amount,wattHours,required,the most energy in the period, at the meter"` // Wh
+	Amount int64  `json:"amount" doc:"amount,wattHours,required,the maximum energy in the period, at the meter"` // Wh
 	Per    string `json:"per" doc:"per,enum:day|month|year,required,the period, in the site's time zone"`
 }
 
@@ -129,66 +129,66 @@ const (
 // a least draw (Floor), or a reduction that is paid but not promised (Offer), for a
 // territory or one site. calendar.go says when it holds.
 type Calendar struct {
-	Territory string            `json:"territory,omitempty" doc:"territory,territory,every site,it applies at the sites of this territory and of those within it"`
-	Site      workload.SiteName `json:"site,omitempty" doc:"site,name,every site,it applies at this site alone; give this or territory"`
+	Territory string            `json:"territory,omitempty" doc:"territory,territory,every site,the calendar applies at the sites of this territory and of those within it"`
+	Site      workload.SiteName `json:"site,omitempty" doc:"site,name,every site,the calendar applies at this site alone; give this or territory"`
 	Forbids   []Activity        `json:"forbids,omitempty" doc:"forbids,enum:mine|pool,none,a ban; mine stops all mining but no jobs; pool stops all mining except for a Pool with scheme SOLO"`
-	Reduce    *Reduce           `json:"reduce,omitempty" doc:"reduce,,none,a lower limit on the site's draw: a promise to the grid, or maintenance"`
-	Floor     *Floor            `json:"floor,omitempty" since:"11" doc:"floor,,none,a least draw, for heat that is sold or a generator test; devices mine at a loss for it, but caps, bans and quotas go first"`
-	Offer     *Offer            `json:"offer,omitempty" doc:"offer,,none,payment for unused power; Sluice accepts it whenever it exceeds the work's income"`
+	Reduce    *Reduce           `json:"reduce,omitempty" doc:"reduce,,none,a curtailment: a reduced power cap for the site, for a grid contract or maintenance"`
+	Floor     *Floor            `json:"floor,omitempty" since:"11" doc:"floor,,none,a minimum draw, such as for selling heat; devices mine at a loss to reach it, but power caps, bans and quotas take precedence"`
+	Offer     *Offer            `json:"offer,omitempty" doc:"offer,,none,payment for unused power; Sluice accepts it whenever it exceeds what the devices would earn"`
 	From      Date              `json:"from,omitempty" doc:"from,date,at once,the first day, in the site's time zone"`
 	Until     Date              `json:"until,omitempty" doc:"until,date,for good,the last day"`
-	Annual    *Annual           `json:"annual,omitempty" doc:"annual,,all year,the part of every year in which it applies"`
-	Window    *Window           `json:"window,omitempty" doc:"window,,at all hours,the part of the week in which it applies"`
+	Annual    *Annual           `json:"annual,omitempty" doc:"annual,,all year,the part of every year in which the calendar applies"`
+	Window    *Window           `json:"window,omitempty" doc:"window,,at all hours,the part of the week in which the calendar applies"`
 	Windows   []Part            `json:"windows,omitempty" since:"11" doc:"windows,,none,several parts of the week, in place of the days and hours of window"`
-	Dates     Days              `json:"dates,omitempty" since:"11" doc:"dates,days,every day,the only days on which it applies; a day may give its own hours, and otherwise uses window"`
+	Dates     Days              `json:"dates,omitempty" since:"11" doc:"dates,days,every day,the only days on which the calendar applies; a day may give its own hours, and otherwise uses window"`
 	Except    Days              `json:"except,omitempty" since:"11" doc:"except,days,none,days on which no window begins, such as holidays"`
-	Calls     *Calls            `json:"calls,omitempty" since:"11" doc:"calls,,none,it applies only when the grid calls: each entry of dates is one call (sluice site call)"`
-	Strike    *Strike           `json:"strike,omitempty" doc:"strike,,at any price,energy prices at which the grid may call; at other prices reduce does not apply"`
-	Credit    *Price            `json:"credit,omitempty" doc:"credit,credit,none,the payment for the promised power, called or not; a price per MW-h is paid in the windows alone, and one per MW-season once for annual, or for from to until"`
+	Calls     *Calls            `json:"calls,omitempty" since:"11" doc:"calls,,none,limits the calendar to curtailments that the grid announces: each entry of dates is one (sluice site call)"`
+	Strike    *Strike           `json:"strike,omitempty" doc:"strike,,at any price,energy prices at which the grid may curtail the site; at other prices reduce does not apply"`
+	Credit    *Price            `json:"credit,omitempty" doc:"credit,credit,none,the payment for the promised power, with or without a curtailment; a price per MW-h is paid during the windows; a price per MW-season is paid once per annual period, or once for the calendar's whole term"`
 	Promised  int64             `json:"promised,omitempty" since:"12" doc:"promised,watts,power.cap less the bound of reduce,the power that credit pays for; a floor with a credit needs it"`
 	FX        string            `json:"fx,omitempty" since:"11" doc:"fx,name,none,the Feed with the exchange rate, where credit, offer and calls pay in another currency than that of the cluster"`
-	Exempt    *Exempt           `json:"exempt,omitempty" doc:"exempt,,nobody,the exceptions from it"`
-	Reference string            `json:"reference,omitempty" doc:"reference,text,none,where the rule comes from, for people"`
+	Exempt    *Exempt           `json:"exempt,omitempty" doc:"exempt,,nobody,the sites that are exempt from the calendar"`
+	Reference string            `json:"reference,omitempty" doc:"reference,text,none,a free-text note on the rule's source, such as a law or contract"`
 }
 
 // Reduce bounds the site's draw: to a level, or by an amount.
 type Reduce struct {
-	To *int64 `json:"to,omitempty" doc:"to,watts,none,the most that the site may draw; give this, by or share"`
-	By *int64 `json:"by,omitempty" doc:"by,watts,none,by how much to stay below power.cap; does nothing at a site without a cap"`
+	To *int64 `json:"to,omitempty" doc:"to,watts,none,the power cap of the site; give this, by or share"`
+	By *int64 `json:"by,omitempty" doc:"by,watts,none,how far to stay below power.cap; does nothing at a site without a cap"`
 
-	Share *workload.PPM `json:"share,omitempty" since:"11" doc:"share,share,none,the most that the site may draw, as a share of the power in of"`
-	Of    int64         `json:"of,omitempty" since:"11" doc:"of,watts,none,the power that the contract takes the share of, such as the highest draw of 12 months on the bill"`
+	Share *workload.PPM `json:"share,omitempty" since:"11" doc:"share,share,none,the power cap, as a percentage of reduce.of"`
+	Of    int64         `json:"of,omitempty" since:"11" doc:"of,watts,none,the reference power for reduce.share, such as the highest draw of 12 months on the bill"`
 }
 
 // Floor is the least that a site or one of its halls has to draw.
 type Floor struct {
-	Power int64             `json:"power" doc:"power,watts,required,the least draw, at the meter"`
-	Hall  workload.HallName `json:"hall,omitempty" doc:"hall,name,the whole site,the hall that has to draw it"`
+	Power int64             `json:"power" doc:"power,watts,required,the minimum draw, at the meter"`
+	Hall  workload.HallName `json:"hall,omitempty" doc:"hall,name,the whole site,the hall in which the minimum draw applies"`
 }
 
 // Part is one of several windows.
 type Part struct {
-	Days   Weekdays `json:"days,omitempty" doc:"days,weekdays,every day,the days of the week on which the hours begin"`
+	Days   Weekdays `json:"days,omitempty" doc:"days,weekdays,every day,the days of the week on which the time window starts"`
 	Hours  *Hours   `json:"hours,omitempty" doc:"hours,hours,the whole day,the hours of the day, by local time; they may go past midnight"`
-	Months Months   `json:"months,omitempty" doc:"months,months,all year,the months in which the hours begin"`
+	Months Months   `json:"months,omitempty" doc:"months,months,all year,the months in which the time window starts"`
 }
 
 // Calls are the terms on which the grid calls. A call beyond them is obeyed, and noted.
 type Calls struct {
-	Hours    time.Duration `json:"hours,omitempty" doc:"hours,span,no limit,how long the calls of a year may last together"`
-	Count    int           `json:"count,omitempty" doc:"count,int,no limit,how many calls a year may have"`
+	Hours    time.Duration `json:"hours,omitempty" doc:"hours,span,no limit,the maximum total duration of curtailments in a year"`
+	Count    int           `json:"count,omitempty" doc:"count,int,no limit,the maximum number of curtailments in a year"`
 	YearFrom MonthDay      `json:"year_from,omitempty" doc:"yearFrom,monthDay,1 January,the first day of the contract's year"`
-	Pay      *Amount       `json:"pay,omitempty" doc:"pay,per:call,nothing,the payment for each call; the books spread it over the call's hours"`
+	Pay      *Amount       `json:"pay,omitempty" doc:"pay,per:call,nothing,the payment for each curtailment; the books spread it over its hours"`
 }
 
 // Offer pays for what a site does not draw: Pay for each kWh that it stays below
 // Baseline while the calendar is active. Nothing is owed above it, so that each
 // round takes the offer up or leaves it.
 type Offer struct {
-	Baseline int64  `json:"baseline" doc:"baseline,watts,required,the reference draw; each kWh saved below it earns pay"`
+	Baseline int64  `json:"baseline" doc:"baseline,watts,required,the reference draw; the grid pays for each kWh saved below it"`
 	Pay      Amount `json:"pay" doc:"pay,energyPrice,required,the payment for each saved kWh"`
 	// Settlement is read by proofs alone.
-	Settlement time.Duration `json:"settlement,omitempty" since:"12" doc:"settlement,span,the length of a proof's rows,the contract's settlement period, within which a proof sets draw above the baseline against draw below it; 1m, 5m, 15m, 30m or 1h"`
+	Settlement time.Duration `json:"settlement,omitempty" since:"12" doc:"settlement,span,the length of a proof's rows,the contract's settlement period; within one period, draw above the baseline cancels out savings; 1m, 5m, 15m, 30m or 1h"`
 }
 
 // Annual is a part of every year, both days included; it may span new year.
@@ -200,32 +200,32 @@ type Annual struct {
 // Window is a part of the day with the time in which a call comes ahead of it
 // and in which the draw may fall.
 type Window struct {
-	Days   Weekdays      `json:"days,omitempty" doc:"days,weekdays,every day,the days of the week on which the hours begin"`
+	Days   Weekdays      `json:"days,omitempty" doc:"days,weekdays,every day,the days of the week on which the time window starts"`
 	Hours  *Hours        `json:"hours,omitempty" doc:"hours,hours,the whole day,the hours of the day, by local time; they may go past midnight"`
-	Notice time.Duration `json:"notice,omitempty" doc:"notice,span,none,with reduce: how long before the window the grid calls; jobs that need longer to save start only if they fit under the limit"`
+	Notice time.Duration `json:"notice,omitempty" doc:"notice,span,none,with reduce: the notice that the grid gives before a curtailment; jobs that need longer to save start only if they fit under the reduced power cap"`
 	Ramp   time.Duration `json:"ramp,omitempty" doc:"ramp,span,=0s,with reduce or floor: how long before the window the limit starts to apply"`
 }
 
 // Strike is the band of energy prices within which the grid may call.
 type Strike struct {
-	Low  Amount `json:"low" doc:"low,energyPrice,required,the lowest price at which the grid may call"`
-	High Amount `json:"high" doc:"high,energyPrice,required,the highest price at which the grid may call"`
+	Low  Amount `json:"low" doc:"low,energyPrice,required,the lowest price at which the grid may curtail the site"`
+	High Amount `json:"high" doc:"high,energyPrice,required,the highest price at which the grid may curtail the site"`
 }
 
 // Exempt names who the ban does not bind.
 type Exempt struct {
-	OwnIsolatedGeneration bool `json:"own_isolated_generation,omitempty" doc:"ownIsolatedGeneration,bool,=false,sites that say power.ownIsolatedGeneration: true"`
+	OwnIsolatedGeneration bool `json:"own_isolated_generation,omitempty" doc:"ownIsolatedGeneration,bool,=false,exempts the sites with power.ownIsolatedGeneration: true"`
 }
 
 // Scope narrows a target, an override or a role; what is empty does not narrow.
 type Scope struct {
-	Site   workload.SiteName   `json:"site,omitempty" doc:"site,name,any,this site"`
-	Hall   workload.HallName   `json:"hall,omitempty" doc:"hall,name,any,this hall; name its site, too"`
-	Rack   workload.RackName   `json:"rack,omitempty" since:"12" doc:"rack,name,any,this rack, in an Override or Pool; name its site and hall, too"`
+	Site   workload.SiteName   `json:"site,omitempty" doc:"site,name,any,only this site"`
+	Hall   workload.HallName   `json:"hall,omitempty" doc:"hall,name,any,only this hall; name its site, too"`
+	Rack   workload.RackName   `json:"rack,omitempty" since:"12" doc:"rack,name,any,only this rack, in an Override or Pool; name its site and hall, too"`
 	Tenant workload.TenantName `json:"tenant,omitempty" doc:"tenant,name,any,this tenant's jobs in a RoleBinding, or its machines in a Pool; not allowed in a Target or Override"`
-	Model  workload.ModelName  `json:"model,omitempty" doc:"model,model,any,devices of this model"`
-	Node   workload.NodeID     `json:"node,omitempty" doc:"node,name,any,this node"`
-	Device workload.DeviceID   `json:"device,omitempty" doc:"device,device,any,this device"`
+	Model  workload.ModelName  `json:"model,omitempty" doc:"model,model,any,only devices of this model"`
+	Node   workload.NodeID     `json:"node,omitempty" doc:"node,name,any,only this node"`
+	Device workload.DeviceID   `json:"device,omitempty" doc:"device,device,any,only this device"`
 }
 
 // Measure is what a target counts.
@@ -247,16 +247,16 @@ const (
 
 // Target is a share or an amount that a use must have at least or at most.
 type Target struct {
-	Scope   *Scope       `json:"scope,omitempty" doc:"scope,,everywhere,the part of the fleet in which it applies"`
+	Scope   *Scope       `json:"scope,omitempty" doc:"scope,,everywhere,the part of the fleet in which the target applies"`
 	Measure Measure      `json:"measure" doc:"measure,enum:devices|power|revenue,required,the counted quantity: devices, watts at the meter, or revenue"`
-	Of      Of           `json:"of" doc:"of,enum:owned|active,owned,owned counts the devices that can work now, which excludes broken, silent and manually parked ones; active counts the working ones; only a share of devices heeds it"`
-	Total   Total        `json:"total,omitempty" since:"13" doc:"total,enum:gpus|asics|devices|cap,by measure and use,the total of the share; without it, devices are the GPUs, or the ASICs in a scope without GPUs, or those that can mine the coin; power and revenue are those of all work, or for a coin those of mining"`
-	Use     string       `json:"use" doc:"use,use,required,the use that gets the share: jobs, mining, one coin, or the jobs of one tenant"`
-	Min     *Bound       `json:"min,omitempty" doc:"min,bound,none,the least share or amount; give this or glide"`
-	Max     *Bound       `json:"max,omitempty" doc:"max,bound,none,the greatest share or amount"`
-	Per     string       `json:"per,omitempty" since:"13" doc:"per,enum:day|month|year,every instant,the period whose mean must keep the bounds; Sluice picks its cheapest hours"`
-	Glide   []GlidePoint `json:"glide,omitempty" doc:"glide,,none,a min that moves evenly from day to day between points and then stays"`
-	Tier    int          `json:"tier,omitempty" doc:"tier,int,=3,its rank when targets conflict: the highest tier yields first; at most 100"`
+	Of      Of           `json:"of" doc:"of,enum:owned|active,owned,the devices that a share of devices refers to: owned means all that can work (not broken, offline or parked by an override); active means those that are running"`
+	Total   Total        `json:"total,omitempty" since:"13" doc:"total,enum:gpus|asics|devices|cap,by measure and use,what the percentage refers to; for devices the default is the GPUs (the ASICs in a scope without GPUs), or those that can mine the coin; for power and revenue it is all work, or all mining for a coin"`
+	Use     string       `json:"use" doc:"use,use,required,the use that gets the share: training (AI jobs), mining, one coin, or the jobs of one tenant"`
+	Min     *Bound       `json:"min,omitempty" doc:"min,bound,none,the minimum share or amount; give this or glide"`
+	Max     *Bound       `json:"max,omitempty" doc:"max,bound,none,the maximum share or amount"`
+	Per     string       `json:"per,omitempty" since:"13" doc:"per,enum:day|month|year,every instant,the period over which the target must be met on average; Sluice picks the cheapest hours"`
+	Glide   []GlidePoint `json:"glide,omitempty" doc:"glide,,none,a minimum that changes linearly between dated points, and stays at the last one"`
+	Tier    int          `json:"tier,omitempty" doc:"tier,int,=3,the priority when targets conflict: the lower number wins; at most 100"`
 	From    Date         `json:"from,omitempty" doc:"from,date,at once,the first day, in the site's time zone"`
 	Until   Date         `json:"until,omitempty" doc:"until,date,for good,the last day"`
 }
@@ -264,19 +264,19 @@ type Target struct {
 // GlidePoint is a minimum from the beginning of a day in the scope's zone.
 type GlidePoint struct {
 	Date Date  `json:"date" doc:"date,date,required,the day, later than the previous point's"`
-	Min  Bound `json:"min" doc:"min,bound,required,the least share or amount on that day"`
+	Min  Bound `json:"min" doc:"min,bound,required,the minimum share or amount on that day"`
 }
 
 // Override is a person acting now: exactly one of Use, Power and Freeze.
 type Override struct {
 	Scope  *Scope           `json:"scope,omitempty" doc:"scope,,everywhere,the affected devices"`
-	Use    OverrideUse      `json:"use,omitempty" doc:"use,enum:park|mine|train,none,park: they rest; mine: they run no jobs; train: they mine nothing; give this, power or freeze"`
-	Power  *PowerTo         `json:"power,omitempty" doc:"power,,none,a reduced limit for their draw"`
+	Use    OverrideUse      `json:"use,omitempty" doc:"use,enum:park|mine|train,none,park stops the devices, mine keeps AI jobs off them, and train keeps mining off them; give this, power or freeze"`
+	Power  *PowerTo         `json:"power,omitempty" doc:"power,,none,a power cap for the selected devices"`
 	Freeze bool             `json:"freeze,omitempty" doc:"freeze,bool,=false,the devices keep their present use, even if another pays better"`
-	From   workload.Instant `json:"from,omitempty" doc:"from,instant,at once,when it begins"`
-	Until  workload.Instant `json:"until,omitempty" doc:"until,instant,until deleted,when it ends"`
+	From   workload.Instant `json:"from,omitempty" doc:"from,instant,at once,when the override begins"`
+	Until  workload.Instant `json:"until,omitempty" doc:"until,instant,until deleted,when the override ends"`
 	Reason string           `json:"reason" doc:"reason,text,required,the reason, shown in the explanations of its devices"`
-	Event  *Event           `json:"event,omitempty" since:"12" doc:"event,,none,the OpenADR event that this order is a step of; the leader sets it"`
+	Event  *Event           `json:"event,omitempty" since:"12" doc:"event,,none,the OpenADR event that caused this override; Sluice sets it"`
 }
 
 // OverrideUse is the use that an override demands.
@@ -290,10 +290,10 @@ const (
 
 // PowerTo is a cap in watts at the meter.
 type PowerTo struct {
-	To int64 `json:"to" doc:"to,watts,required,the most that they may draw together, at the meter"`
+	To int64 `json:"to" doc:"to,watts,required,the power cap for all selected devices together, at the meter"`
 	// ResponseTime is read by proofs alone. Sluice always lowers the draw as fast as it can.
-	ResponseTime time.Duration `json:"response_time,omitempty" since:"12" doc:"responseTime,span,none,the time that the contract allows from the order's beginning until the draw is down; the proof judges by it"`
+	ResponseTime time.Duration `json:"response_time,omitempty" since:"12" doc:"responseTime,span,none,the time that the contract allows for reaching the power cap; the signed proof checks it"`
 
-	Fallback  *int64 `json:"fallback,omitempty" since:"12" doc:"fallback,watts,to,the limit that the nodes keep without a leader; only for a meter's order, and the leader sets it"`
-	OtherPeak int64  `json:"other_peak,omitempty" since:"12" doc:"otherPeak,watts,0W,the highest draw of the other loads at the meter; only for a meter's order, and the leader sets it"`
+	Fallback  *int64 `json:"fallback,omitempty" since:"12" doc:"fallback,watts,to,the power cap that the nodes keep without a leader; Sluice sets it in a live meter's override"`
+	OtherPeak int64  `json:"other_peak,omitempty" since:"12" doc:"otherPeak,watts,0W,the highest draw of the other loads at the meter; Sluice sets it in a live meter's override"`
 }

@@ -8,23 +8,23 @@ import (
 
 // Miner is one entry of the miner catalogue.
 type Miner struct {
-	Version    string           `json:"version,omitempty" doc:"version,word,none,its release; measured rates are valid for one release only"`
+	Version    string           `json:"version,omitempty" doc:"version,word,none,the miner's release; measured rates are valid for one release only"`
 	Program    string           `json:"program,omitempty" doc:"program,word,the document's name,path or name of the program on the nodes"`
 	SHA256     string           `json:"sha256,omitempty" doc:"sha256,sha256,any file,digest of the program; nodes start no other file"`
-	Algorithms []string         `json:"algorithms" doc:"algorithms,word,required,its algorithms, spelt as in Coin"`
-	Devices    []string         `json:"devices" doc:"devices,enum:cpu|cuda|netminer|opencl|serial|sim,required,the kinds of device that it drives"`
-	Args       []string         `json:"args" doc:"args,arg,required,its arguments, with placeholders such as {pool.endpoint} and {wallet.address}"` // Package workload/mining defines the placeholders.
-	API        *MinerAPI        `json:"api,omitempty" doc:"api,,as xmrig,how the agent reads its statistics"`
-	DevFee     workload.PPM     `json:"dev_fee,omitempty" doc:"devFee,share,=0%,the share that it mines for its developer; Sluice uses the miner that delivers most after this fee"`
-	Isolation  workload.Profile `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,strict,the isolation profile of its process"`
+	Algorithms []string         `json:"algorithms" doc:"algorithms,word,required,the miner's algorithms, spelt as in Coin"`
+	Devices    []string         `json:"devices" doc:"devices,enum:cpu|cuda|netminer|opencl|serial|sim,required,the kinds of device that the miner drives"`
+	Args       []string         `json:"args" doc:"args,arg,required,the miner's arguments, with placeholders such as {pool.endpoint} and {wallet.address}"` // Package workload/mining defines the placeholders.
+	API        *MinerAPI        `json:"api,omitempty" doc:"api,,as xmrig,how the agent reads the miner's statistics"`
+	DevFee     workload.PPM     `json:"dev_fee,omitempty" doc:"devFee,share,=0%,the share that the miner mines for its developer; Sluice uses the miner that delivers most after this fee"`
+	Isolation  workload.Profile `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,strict,the isolation profile of the miner's process"`
 
 	DevFees []AlgorithmFee `json:"dev_fees,omitempty" since:"12" doc:"devFees,,none,the algorithms whose fee differs from devFee"`
 }
 
 // AlgorithmFee is a miner's developer fee for one algorithm.
 type AlgorithmFee struct {
-	Algorithm string       `json:"algorithm" doc:"algorithm,word,required,one of its algorithms"`
-	Fee       workload.PPM `json:"fee" doc:"fee,share,required,the share that it mines for its developer"`
+	Algorithm string       `json:"algorithm" doc:"algorithm,word,required,one of the miner's algorithms"`
+	Fee       workload.PPM `json:"fee" doc:"fee,share,required,the share that the miner mines for its developer"`
 }
 
 // FeeFor returns the share that the miner takes for its developer when it mines an algorithm.
@@ -44,17 +44,17 @@ type MinerAPI struct {
 	Transport string `json:"transport,omitempty" doc:"transport,enum:http|tcp,=http,the protocol of the API"`
 	Path      string `json:"path,omitempty" doc:"path,text,none,the path to request over http, such as /summary"`
 	Send      string `json:"send,omitempty" doc:"send,text,none,the line that is sent over tcp"`
-	Format    string `json:"format,omitempty" doc:"format,enum:json|pairs,=json,the form of its answer"`
-	Hashrate  string `json:"hashrate,omitempty" doc:"hashrate,text,not known,the expression for the hashrate, with its unit"`
-	Accepted  string `json:"accepted,omitempty" doc:"accepted,text,not known,the expression for the accepted shares"`
-	Rejected  string `json:"rejected,omitempty" doc:"rejected,text,not known,the expression for the rejected shares"`
-	Stale     string `json:"stale,omitempty" doc:"stale,text,not known,the expression for the late shares"`
-	Work      string `json:"work,omitempty" doc:"work,text,not known,the expression for the hashes behind the accepted shares, with their unit"`
-	Power     string `json:"power,omitempty" doc:"power,text,not known,the expression for the draw, with its unit"`
-	Uptime    string `json:"uptime,omitempty" doc:"uptime,text,not known,the expression for the time since the start, with its unit"`
-	Pool      string `json:"pool,omitempty" doc:"pool,text,not known,the expression for the time connected to a pool, with its unit"`
+	Format    string `json:"format,omitempty" doc:"format,enum:json|pairs,=json,the format of the API's reply"`
+	Hashrate  string `json:"hashrate,omitempty" doc:"hashrate,text,not known,the expression that extracts the hashrate, with its unit"`
+	Accepted  string `json:"accepted,omitempty" doc:"accepted,text,not known,the expression that extracts the accepted shares"`
+	Rejected  string `json:"rejected,omitempty" doc:"rejected,text,not known,the expression that extracts the rejected shares"`
+	Stale     string `json:"stale,omitempty" doc:"stale,text,not known,the expression that extracts the late shares"`
+	Work      string `json:"work,omitempty" doc:"work,text,not known,the expression that extracts the number of hashes that the accepted shares represent, with their unit"`
+	Power     string `json:"power,omitempty" doc:"power,text,not known,the expression that extracts the draw, with its unit"`
+	Uptime    string `json:"uptime,omitempty" doc:"uptime,text,not known,the expression that extracts the time since the start, with its unit"`
+	Pool      string `json:"pool,omitempty" doc:"pool,text,not known,the expression that extracts the time connected to a pool, with its unit"`
 
-	Difficulty string `json:"difficulty,omitempty" since:"12" doc:"difficulty,text,not known,the expression for the hashes behind one share, with their unit; it serves if work is not known"`
+	Difficulty string `json:"difficulty,omitempty" since:"12" doc:"difficulty,text,not known,the expression that extracts the number of hashes per share, with its unit; used if work is not given"`
 }
 
 // Order returns the API in the form that nodes receive, or nil if a is nil.
@@ -68,24 +68,24 @@ func (a *MinerAPI) Order() *workload.MinerAPI {
 
 // DeviceProfile is what one model does: its document's name is the model.
 type DeviceProfile struct {
-	Modes    []Mode           `json:"modes,omitempty" doc:"modes,,none,the ways in which it can mine"`
-	Training *TrainingProfile `json:"training,omitempty" doc:"training,,none,its figures for training; without it no job runs on it"`
-	Idle     int64            `json:"idle" doc:"idle,watts,required,the draw of a resting device"` // Idle is the board's draw in watts while parked.
+	Modes    []Mode           `json:"modes,omitempty" doc:"modes,,none,the ways in which the model can mine"`
+	Training *TrainingProfile `json:"training,omitempty" doc:"training,,none,the model's speed and power for AI jobs; jobs run only on models that have this key"`
+	Idle     int64            `json:"idle" doc:"idle,watts,required,the draw of a parked device"` // Idle is the board's draw in watts while parked.
 	// Hottest is the temperature, in millidegrees Celsius, at which a node stops mining on a device. Jobs
 	// continue. With 0, only the agent's own limit (--hot-gpu, --hot-asic) applies, which stops all work.
 	Hottest int64   `json:"hottest,omitempty" doc:"hottest,temperature,the agent's limit,the temperature at which a device stops mining; jobs continue"`
-	Switch  *Switch `json:"switch,omitempty" doc:"switch,,none,the cost of changing its use; by default an ASIC warms up for 3 minutes and a GPU for 40 s"`
-	Measure bool    `json:"measure,omitempty" since:"12" doc:"measure,bool,=false,the devices measure each algorithm for which this profile has no mode, as those of a model without a profile do"`
-	Parts   bool    `json:"parts,omitempty" since:"11" doc:"parts,bool,=false,the MIG instances and shares of this GPU take jobs, each with its fraction of this profile's speed and power"`
+	Switch  *Switch `json:"switch,omitempty" doc:"switch,,none,the cost of changing the model's use; by default an ASIC warms up for 3 minutes and a GPU for 40 s"`
+	Measure bool    `json:"measure,omitempty" since:"12" doc:"measure,bool,=false,let the devices benchmark each algorithm that has no entry in modes"`
+	Parts   bool    `json:"parts,omitempty" since:"11" doc:"parts,bool,=false,let jobs run on this model's GPU slices, including MIG instances; each has its fraction of the speed and power"`
 
-	Tuning []Tuning `json:"tuning,omitempty" since:"13" doc:"tuning,,none,the power limits and clocks under which the devices measure and mine the algorithms without a mode; it needs measure"`
+	Tuning []Tuning `json:"tuning,omitempty" since:"13" doc:"tuning,,none,the power limits and clocks for algorithms that have no entry in modes; needs measure: true"`
 
-	Hardware *Hardware `json:"hardware,omitempty" since:"13" doc:"hardware,,none,its price and life, for the depreciation in reports; no decision reads them. A profile with only this key needs no idle, and its model works as without a profile"`
+	Hardware *Hardware `json:"hardware,omitempty" since:"13" doc:"hardware,,none,the model's price and life, for the depreciation in reports; no decision reads them. A profile with only this key needs no idle, and its model works as without a profile"`
 }
 
 // Mode is one way to mine: hashrate in milli-hashes/s, watts at the board.
 type Mode struct {
-	Algorithm string `json:"algorithm" doc:"algorithm,word,required,its algorithm, spelt as in Coin"`
+	Algorithm string `json:"algorithm" doc:"algorithm,word,required,the mode's algorithm, spelt as in Coin"`
 	Hashrate  int64  `json:"hashrate" doc:"hashrate,hashrate,required,the hashrate, before fees"`
 	Power     int64  `json:"power" doc:"power,watts,required,the draw of one device"`
 	PowerCap  int64  `json:"power_cap,omitempty" doc:"powerCap,watts,not set,the power limit that is set on the device"` // Zero means no cap.
@@ -102,9 +102,9 @@ type Clocks struct {
 
 // TrainingProfile gives speed relative to the reference device, in ppm.
 type TrainingProfile struct {
-	Speed workload.PPM `json:"speed" doc:"speed,factor,required,speed for jobs, with 1 for your reference model; a bid of 1 USD/GPU-h is worth this much here"`
+	Speed workload.PPM `json:"speed" doc:"speed,factor,required,the speed for AI jobs, relative to your reference model (1); a job pays its bid times this factor"`
 	Power int64        `json:"power" doc:"power,watts,required,the draw of one device that runs a job"`
-	Steps []PowerStep  `json:"power_steps,omitempty" doc:"powerSteps,,none,speeds under lower power limits; if a site's cap binds, Sluice slows all its jobs when that earns more than running fewer"`
+	Steps []PowerStep  `json:"power_steps,omitempty" doc:"powerSteps,,none,speeds under lower power limits; if a site's power cap is reached, Sluice slows all its jobs when that earns more than running fewer"`
 }
 
 // PowerStep is the speed, relative to the device's own, under a power cap.

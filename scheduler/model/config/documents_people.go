@@ -8,19 +8,19 @@ import (
 
 // Tenant is an owner of jobs.
 type Tenant struct {
-	Guarantee      int                   `json:"guarantee,omitempty" doc:"guarantee,gpus,=0 GPU,devices that its jobs get before any bid, and keep"`
-	Borrow         int                   `json:"borrow,omitempty" doc:"borrow,gpus,=0 GPU,devices that it may use beyond the guarantee; with guarantee and borrow both 0 there is no limit"`
-	Budget         *Amount               `json:"budget,omitempty" doc:"budget,per:month,no limit,the spending limit of its jobs in a calendar month; a job that could exceed it waits, and running jobs continue; replicas stop once it is used up"`
-	TransferPrice  *Amount               `json:"transfer_price,omitempty" doc:"transferPrice,per:GPU-h,nothing,the value of its jobs that have no bid"`
-	Billing        string                `json:"billing,omitempty" since:"12" doc:"billing,enum:internal|customer,internal with a transferPrice; otherwise customer,who pays for its jobs: reports show internal charges apart from money that customers pay"`
-	Users          []User                `json:"users,omitempty" doc:"users,,none,the accounts that its jobs may use on the nodes"`
-	Isolation      workload.Profile      `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,=training,the isolation profile of its jobs; a job may tighten it"`
-	Mounts         []string              `json:"mounts,omitempty" since:"11" doc:"mounts,text,all that its account can reach,the folders of the nodes that its containers may mount, with :ro after read-only folders; [none] allows no mount"`
-	Reaches        []workload.TenantName `json:"reaches,omitempty" since:"11" doc:"reaches,name,none,the tenants whose jobs its jobs may reach over the network; both tenants must name each other"`
+	Guarantee      int                   `json:"guarantee,omitempty" doc:"guarantee,gpus,=0 GPU,the number of GPUs guaranteed to the tenant's jobs, whatever others bid"`
+	Borrow         int                   `json:"borrow,omitempty" doc:"borrow,gpus,=0 GPU,devices that the tenant may use beyond the guarantee; with guarantee and borrow both 0 there is no limit"`
+	Budget         *Amount               `json:"budget,omitempty" doc:"budget,per:month,no limit,the spending limit of the tenant's jobs in a calendar month; a job that could exceed it waits, and running jobs continue; replicas stop once it is used up"`
+	TransferPrice  *Amount               `json:"transfer_price,omitempty" doc:"transferPrice,per:GPU-h,nothing,the price per GPU-hour for the tenant's jobs that have no bid"`
+	Billing        string                `json:"billing,omitempty" since:"12" doc:"billing,enum:internal|customer,internal with a transferPrice; otherwise customer,who pays for the tenant's jobs: reports show internal charges apart from money that customers pay"`
+	Users          []User                `json:"users,omitempty" doc:"users,,none,the accounts that the tenant's jobs may use on the nodes"`
+	Isolation      workload.Profile      `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,=training,the isolation profile of the tenant's jobs; a job may tighten it"`
+	Mounts         []string              `json:"mounts,omitempty" since:"11" doc:"mounts,text,all that its account can reach,the folders of the nodes that the tenant's containers may mount, with :ro after read-only folders; [none] allows no mount"`
+	Reaches        []workload.TenantName `json:"reaches,omitempty" since:"11" doc:"reaches,name,none,the tenants whose jobs the tenant's jobs may reach over the network; both tenants must name each other"`
 	RegistrySecret string                `json:"registry_secret,omitempty" since:"11" doc:"registrySecret,name,the node's own credentials,the tenant's secret with which nodes pull its images: a config.json as docker login writes it"`
-	Machines       []Machines            `json:"machines,omitempty" since:"11" doc:"machines,,none,the devices that it owns; they mine for the pools whose scope names the tenant"`
-	FairShare      int                   `json:"fair_share,omitempty" since:"12" doc:"fairShare,int,1,its weight in the queue: of two jobs with equal claims, the one whose tenant has used less for each unit of weight goes first; it needs tenantLimits: enforced"`
-	Limits         *TenantLimits         `json:"limits,omitempty" since:"12" doc:"limits,,see each key,the bounds on the price and rank of its jobs, and on its share of what tenants share; most defaults need tenantLimits: enforced and two Tenants besides default"`
+	Machines       []Machines            `json:"machines,omitempty" since:"11" doc:"machines,,none,the devices that the tenant owns; they mine for the pools whose scope names the tenant"`
+	FairShare      int                   `json:"fair_share,omitempty" since:"12" doc:"fairShare,int,1,the tenant's weight in the queue: among equal jobs, the tenant with the lowest past use per weight goes first; it needs tenantLimits: enforced"`
+	Limits         *TenantLimits         `json:"limits,omitempty" since:"12" doc:"limits,,see each key,the limits on the tenant's bids, priorities and use of shared resources; most defaults need tenantLimits: enforced and two Tenants besides default"`
 }
 
 // Internal reports whether the tenant belongs to the company, so that its charges bring in no money.
@@ -30,18 +30,18 @@ func (t *Tenant) Internal() bool {
 
 // Machines are the devices that fit all keys of an entry.
 type Machines struct {
-	Site workload.SiteName `json:"site,omitempty" doc:"site,name,any,at this site"`
-	Hall workload.HallName `json:"hall,omitempty" doc:"hall,name,any,in this hall; name its site, too"`
-	Rack workload.RackName `json:"rack,omitempty" doc:"rack,name,any,in this rack; name its hall, too"`
-	Node workload.NodeID   `json:"node,omitempty" doc:"node,name,any,of this node"`
-	MACs []string          `json:"macs,omitempty" doc:"macs,mac,any,with one of these MACs"`
+	Site workload.SiteName `json:"site,omitempty" doc:"site,name,any,only machines at this site"`
+	Hall workload.HallName `json:"hall,omitempty" doc:"hall,name,any,only machines in this hall; name its site, too"`
+	Rack workload.RackName `json:"rack,omitempty" doc:"rack,name,any,only machines in this rack; name its hall, too"`
+	Node workload.NodeID   `json:"node,omitempty" doc:"node,name,any,only machines of this node"`
+	MACs []string          `json:"macs,omitempty" doc:"macs,mac,any,only machines with one of these MAC addresses"`
 }
 
 // User maps a name in run.user to an account on the nodes. A tenant's jobs run under no other account.
 // Root must be set if the account has root's ID, whatever its name.
 type User struct {
 	Name    string `json:"name" doc:"name,word,required,the name that a job gives in run.user"`
-	Account string `json:"account" doc:"account,word,required,the account on the nodes that it then runs as"`
+	Account string `json:"account" doc:"account,word,required,the Linux account under which such a job runs on the nodes"`
 	Root    bool   `json:"root,omitempty" doc:"root,bool,=false,must be true if that account is root"`
 }
 
@@ -59,9 +59,9 @@ func (t *Tenant) User(name string) (User, bool) {
 
 // RoleBinding says what people may do. Package identity reads the bindings.
 type RoleBinding struct {
-	Role     string   `json:"role" doc:"role,enum:viewer|submitter|operator|finance|admin|user,required,their rights: a submitter (or user) submits and controls their own jobs; an operator whose scope is a tenant leads that tenant and controls all its jobs"`
-	Subjects []string `json:"subjects" doc:"subjects,text,required,the people, by the names of their tokens or as their login provider names them, and its groups: group:NAME"`
-	Users    []string `json:"users,omitempty" doc:"users,word,their own name,the tenant's users that their jobs may run as, besides their own name; a lead may use all of them"`
+	Role     string   `json:"role" doc:"role,enum:viewer|submitter|operator|finance|admin|user,required,the role to grant: a submitter (or user) submits and controls their own jobs; an operator whose scope is a tenant is a tenant admin and controls all its jobs"`
+	Subjects []string `json:"subjects" doc:"subjects,text,required,the people who get the role, by token name or login name; write group:NAME for a group at the login provider"`
+	Users    []string `json:"users,omitempty" doc:"users,word,their own name,the tenant's users that these people may run jobs as, besides their own name; a tenant admin may use all of them"`
 	Scope    *Scope   `json:"scope,omitempty" doc:"scope,,everywhere,the tenant or site that the role covers; a site's operator may change that site, and control and release its devices"`
 }
 

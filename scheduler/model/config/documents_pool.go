@@ -18,21 +18,21 @@ const (
 
 // Pool is where a coin is mined.
 type Pool struct {
-	Coin       workload.CoinName `json:"coin" doc:"coin,coin,required,the Coin that it pays in"`
-	Endpoints  []string          `json:"endpoints" doc:"endpoints,endpoint,required,its addresses; the first that works is used, and an ASIC gets as many as it has slots"`
-	Scheme     Scheme            `json:"scheme" doc:"scheme,enum:FPPS|PPS|PPLNS|SOLO,required,how it pays; decisions count a share's average income, which is the same under each scheme; only SOLO can be mined while pools are forbidden"`
+	Coin       workload.CoinName `json:"coin" doc:"coin,coin,required,the Coin that the pool pays in"`
+	Endpoints  []string          `json:"endpoints" doc:"endpoints,endpoint,required,the pool's addresses; the first that works is used, and an ASIC gets as many as it has slots"`
+	Scheme     Scheme            `json:"scheme" doc:"scheme,enum:FPPS|PPS|PPLNS|SOLO,required,the pool's payout scheme; Sluice expects the same average revenue from each; only SOLO is allowed while pools are banned"`
 	Window     time.Duration     `json:"window,omitempty" doc:"window,span,none,the PPLNS window, for information only: the pool still pays for shares after a miner leaves"`
 	Fee        workload.PPM      `json:"fee,omitempty" doc:"fee,share,=0%,the pool's fee; Sluice uses the cheapest pool for a coin, and the next one while that fails"`
-	Wallet     string            `json:"wallet" doc:"wallet,name,required,the Wallet that it pays to"`
+	Wallet     string            `json:"wallet" doc:"wallet,name,required,the Wallet that the pool pays to"`
 	Password   string            `json:"password,omitempty" since:"12" doc:"password,text,x,what miners send as the password; some pools read options from it, such as c=BTC; only operators and admins can read it, and the payout signature covers it"`
-	LastResort bool              `json:"last_resort,omitempty" since:"12" doc:"lastResort,bool,=false,it replaces a failing pool only if no other pool of the coin is left; for a pool without a scope"`
-	Scope      *Scope            `json:"scope,omitempty" since:"11" doc:"scope,,everywhere,the devices that mine for it; of several pools for a coin the narrowest scope counts before the fee"`
-	Share      workload.PPM      `json:"share,omitempty" since:"11" doc:"share,share,all,about this share of those devices mines for it, always the same ones; the others use the next pool"`
+	LastResort bool              `json:"last_resort,omitempty" since:"12" doc:"lastResort,bool,=false,use this pool as a fallback only when all other pools of the coin have failed; only for a pool without a scope"`
+	Scope      *Scope            `json:"scope,omitempty" since:"11" doc:"scope,,everywhere,the devices that mine for this pool; among a coin's pools, the narrowest scope wins, then the lowest fee"`
+	Share      workload.PPM      `json:"share,omitempty" since:"11" doc:"share,share,all,the approximate share of the devices in scope that mine for this pool; the others use the next pool"`
 }
 
 // Wallet is where a coin's payouts go.
 type Wallet struct {
-	Coin      workload.CoinName `json:"coin" doc:"coin,coin,required,the Coin that it holds"`
+	Coin      workload.CoinName `json:"coin" doc:"coin,coin,required,the Coin that the wallet holds"`
 	Address   string            `json:"address" doc:"address,word,required,where pools send the money"`
 	Signature string            `json:"signature,omitempty" doc:"signature,word,none,the signature of the payout key over the address and the endpoints of all pools that pay to it (sluice wallet sign); needed where Cluster has a payout key"` // The signature is in base64.
 	Miners    []string          `json:"miners,omitempty" since:"11" doc:"miners,word,none,the miners that the signature covers, each with a digest of its program and arguments; sluice wallet sign writes them"`

@@ -19,14 +19,14 @@ type Prices struct {
 	Secret   string              `json:"secret,omitempty" doc:"secret,name,none,the secret with the key of minerstat or CoinGecko (sluice secret set NAME --policy)"`
 	FX       string              `json:"fx,omitempty" doc:"fx,name,none,the Feed that converts the source's US dollars into the currency of the cluster"`
 	Every    time.Duration       `json:"every,omitempty" doc:"every,span,5m or 15m by source,how often Sluice asks the source"`
-	Stale    time.Duration       `json:"stale,omitempty" doc:"stale,span,36h,the age from which a figure no longer counts"`
+	Stale    time.Duration       `json:"stale,omitempty" doc:"stale,span,36h,the age at which a value from the source expires"`
 }
 
 // CoinDetails describes one coin of a Prices document.
 type CoinDetails struct {
 	Coin      workload.CoinName `json:"coin" doc:"coin,coin,required,one of the coins"`
-	Algorithm string            `json:"algorithm,omitempty" doc:"algorithm,word,that of a well-known coin,its mining algorithm, spelt as in Miner and DeviceProfile"`
-	ID        string            `json:"id,omitempty" doc:"id,text,its ticker,its name at the source, such as DGB-SHA at WhatToMine or digibyte at CoinGecko"`
+	Algorithm string            `json:"algorithm,omitempty" doc:"algorithm,word,that of a well-known coin,the coin's mining algorithm, spelt as in Miner and DeviceProfile"`
+	ID        string            `json:"id,omitempty" doc:"id,text,its ticker,the coin's name at the source, such as DGB-SHA at WhatToMine or digibyte at CoinGecko"`
 }
 
 // PriceSource names a public source of mining prices.

@@ -12,7 +12,7 @@ func (k Kind) OverridesRig() bool { return k != KindPool && k != KindWallet }
 // Rig describes a small site in one document: its power price, devices, miners and pools.
 type Rig struct {
 	Zone       string      `doc:"zone,zone,required,the time zone of the site's days"`
-	Cap        int64       `doc:"cap,watts,no limit,the most that the site may draw"`
+	Cap        int64       `doc:"cap,watts,no limit,the power cap of the site"`
 	PowerPrice Amount      `doc:"powerPrice,energyPrice,required,the price of energy at all hours, in the cluster's currency"`
 	Prices     PriceSource `doc:"prices,enum:whattomine|nicehash|mempool,required,the public source of coin prices; a coin that is merged with a pool's coin counts too, such as DOGE with LTC"`
 	PricesURL  string      `doc:"pricesUrl,url,the source's own,the address of a mirror of that source, and of NiceHash for coins such as NH-KAWPOW"`
@@ -20,51 +20,51 @@ type Rig struct {
 	GPUs       []RigGPU    `doc:"gpus,,none,the GPU models; each measures its own hashrates and takes jobs"`
 	ASICs      []RigASIC   `doc:"asics,,none,the ASIC models whose firmware reports no draw; other ASICs need no entry"`
 	Miners     []RigMiner  `doc:"miners,,required,the installed miners of the catalogue (sluice example policy/miners, miners/more)"`
-	Pools      []RigPool   `doc:"pools,,required,the pools; a coin may have several, and a dead pool leads to the next"`
+	Pools      []RigPool   `doc:"pools,,required,the pools; a coin may have several, and miners switch to the next if one fails"`
 }
 
 // RigGPU holds the figures of a GPU model that mining trials do not measure.
 type RigGPU struct {
 	Model string `doc:"model,model,required,the model, as sluice gpu list shows it"`
-	Idle  int64  `doc:"idle,watts,required,the draw of a resting card"`
+	Idle  int64  `doc:"idle,watts,required,the draw of a parked card"`
 	Limit int64  `doc:"limit,watts,required,the card's power limit, which plans assume for a job"`
 
-	Speed  *workload.PPM `doc:"speed,factor,1,its speed for jobs, as in DeviceProfile; the set-up estimates it from the power limits"`
-	Tuning []Tuning      `doc:"tuning,,none,its power limits and clocks for mining; a change is measured again"`
+	Speed  *workload.PPM `doc:"speed,factor,1,the model's speed for jobs, as in DeviceProfile; the set-up estimates it from the power limits"`
+	Tuning []Tuning      `doc:"tuning,,none,the model's power limits and clocks for mining; a change triggers a new benchmark"`
 
-	Hardware *Hardware `doc:"hardware,,none,its price and life, as in DeviceProfile"`
+	Hardware *Hardware `doc:"hardware,,none,the model's price and life, as in DeviceProfile"`
 }
 
 // RigASIC is the profile of an ASIC model that cannot report a whole one itself.
 type RigASIC struct {
 	Model     string `doc:"model,model,required,the model, as sluice gpu list shows it"`
-	Algorithm string `doc:"algorithm,word,required,its algorithm, spelt as in Coin"`
-	Hashrate  int64  `doc:"hashrate,hashrate,required,its hashrate, until Sluice has measured it"`
-	Power     int64  `doc:"power,watts,required,its draw while it mines"`
-	Idle      int64  `doc:"idle,watts,=0W,its draw while it sleeps"`
+	Algorithm string `doc:"algorithm,word,required,the model's algorithm, spelt as in Coin"`
+	Hashrate  int64  `doc:"hashrate,hashrate,required,the model's hashrate, until Sluice has measured it"`
+	Power     int64  `doc:"power,watts,required,the ASIC's draw while it mines"`
+	Idle      int64  `doc:"idle,watts,=0W,the ASIC's draw while parked"`
 
-	Hardware *Hardware `doc:"hardware,,none,its price and life, as in DeviceProfile"`
+	Hardware *Hardware `doc:"hardware,,none,the model's price and life, as in DeviceProfile"`
 }
 
 // RigMiner selects an entry of the catalogue.
 type RigMiner struct {
-	Name    string `doc:"name,name,required,its name in the catalogue"`
+	Name    string `doc:"name,name,required,the miner's name in the catalogue"`
 	Program string `doc:"program,word,the catalogue's,the path of the program"`
-	Version string `doc:"version,word,none,its release; a new one is measured again"`
+	Version string `doc:"version,word,none,the miner's version; a change triggers a new benchmark"`
 	SHA256  string `doc:"sha256,sha256,any file,digest of the program; nodes start no other file"`
 }
 
 // RigPool is a pool together with the wallet that it pays.
 type RigPool struct {
-	Coin      workload.CoinName `doc:"coin,coin,required,the coin that it pays in, or work that NiceHash buys, such as NH-KAWPOW"`
+	Coin      workload.CoinName `doc:"coin,coin,required,the coin that the pool pays in, or work that NiceHash buys, such as NH-KAWPOW"`
 	Algorithm string            `doc:"algorithm,word,that of a well-known coin,the coin's algorithm, spelt as in the catalogue of miners"`
 	ID        string            `doc:"id,text,its ticker,the coin's name at the source, for a coin with several algorithms"`
-	URL       string            `doc:"url,endpoint,required,its address"`
-	Wallet    string            `doc:"wallet,word,none,your address for the coin, checked if Sluice knows its format; give this or account"`
+	URL       string            `doc:"url,endpoint,required,the pool's address"`
+	Wallet    string            `doc:"wallet,word,none,your address for the coin, checked if Sluice knows the pool's format; give this or account"`
 	Account   string            `doc:"account,word,none,your user name, at a pool that has accounts"`
 	Password  string            `doc:"password,text,x,the password, as in Pool"`
 	Fee       workload.PPM      `doc:"fee,share,=0%,the pool's fee"`
-	Scheme    Scheme            `doc:"scheme,enum:FPPS|PPS|PPLNS|SOLO,=PPLNS,how it pays, as in Pool"`
+	Scheme    Scheme            `doc:"scheme,enum:FPPS|PPS|PPLNS|SOLO,=PPLNS,how the pool pays, as in Pool"`
 }
 
 // CoinAlgorithm returns the algorithm of the pool's coin, or "" if it is unknown.

@@ -13,9 +13,9 @@ type Event struct {
 	Signal   string           `json:"signal" doc:"signal,name,required,the Signal that read the event"`
 	ID       string           `json:"id" doc:"id,text,required,the event's ID at the VTN; each round of a repeating event adds # and its number"`
 	From     workload.Instant `json:"from,omitempty" doc:"from,instant,at once,when the event's first limit begins"`
-	Until    workload.Instant `json:"until,omitempty" doc:"until,instant,no end,when its last limit ends"`
-	Created  workload.Instant `json:"created,omitempty" doc:"created,instant,unknown,when the VTN created the event"`
-	Modified workload.Instant `json:"modified,omitempty" doc:"modified,instant,unknown,when the VTN last changed it"`
+	Until    workload.Instant `json:"until,omitempty" doc:"until,instant,no end,when the event's last limit ends"`
+	Created  workload.Instant `json:"created,omitempty" doc:"created,instant,unknown,when the OpenADR server (VTN) created the event"`
+	Modified workload.Instant `json:"modified,omitempty" doc:"modified,instant,unknown,when the OpenADR server (VTN) last changed it"`
 }
 
 // Name returns a document name that stands for the whole event.

@@ -12,7 +12,7 @@ import (
 type Hardware struct {
 	Price Amount `json:"price" doc:"price,per:device,required,the price of one device, with its share of its server"`
 	Life  Life   `json:"life" doc:"life,life,required,the time over which the price is written off in equal parts"`
-	From  Date   `json:"from,omitempty" doc:"from,date,none,the first day of that life; without it, every day counts as part of the life"`
+	From  Date   `json:"from,omitempty" doc:"from,date,none,the first day of depreciation; by default, depreciation applies on every day"`
 }
 
 // Life is a useful life in months.

@@ -20,42 +20,42 @@ type jobDoc struct {
 	Name       string           `doc:"name,name,required,the job's name, which commands accept instead of its id"`
 	Tenant     string           `doc:"tenant,name,=default,the Tenant that owns the job"`
 	Gang       jobGang          `doc:"gang,,required,the devices that the job needs at once"`
-	Run        jobRun           `doc:"run,,required,the process on each node"`
+	Run        jobRun           `doc:"run,,required,the process to run on each node"`
 	Checkpoint *jobCheckpoint   `doc:"checkpoint,,none,settings for saving before a stop"`
 	Value      *jobValue        `doc:"value,,none,bid, deadline and priority"`
 	Limits     *jobLimits       `doc:"limits,,none,limits on time, failures and stops"`
 	After      []jobAfter       `doc:"after,,none,dependencies on other jobs"`
-	Unmet      string           `doc:"unmet,enum:cancel|wait,cancel,the action if after can no longer be met"`
-	Group      *jobGroup        `doc:"group,,none,a shared limit on running jobs, as in an array"`
-	Array      *jobArray        `doc:"array,,none,many jobs that differ only in an index"`
+	Unmet      string           `doc:"unmet,enum:cancel|wait,cancel,what happens to the job if its dependencies (after) can no longer be met"`
+	Group      *jobGroup        `doc:"group,,none,a shared limit on running jobs, as in a job array"`
+	Array      *jobArray        `doc:"array,,none,a job array: many jobs that differ only in an index"`
 	NotBefore  workload.Instant `doc:"notBefore,instant,at once,the earliest start"`
 	Reserve    bool             `doc:"reserve,bool,=false,reserves the GPUs from notBefore, for limits.time; Sluice refuses the job if it cannot"`
 }
 
 type jobArray struct {
 	Indices  []string `doc:"indices,text,required,0-99, 0-99:2 or [1, 5, 9]; each job gets one index, in SLURM_ARRAY_TASK_ID"`
-	Parallel int      `doc:"parallel,int,all,the most jobs running at once"`
+	Parallel int      `doc:"parallel,int,all,the maximum number of jobs that run at once"`
 }
 
 type jobGroup struct {
-	First    string `doc:"first,word,this job,the id of the group's first job"`
-	Parallel int    `doc:"parallel,int,all,the most jobs running at once"`
+	First    string `doc:"first,word,this job,the id of the first job in the job array"`
+	Parallel int    `doc:"parallel,int,all,the maximum number of jobs that run at once"`
 }
 
 type jobGang struct {
 	GPUs    int         `doc:"gpus,int,required,the number of GPUs"`
-	PerNode int         `doc:"perNode,int,any spread,the exact number on each node"`
+	PerNode int         `doc:"perNode,int,any spread,the exact number of GPUs on each node"`
 	Models  []string    `doc:"models,model,any GPU,the acceptable models"`
 	Memory  int64       `doc:"memory,bytes,any,the minimum memory per GPU"`
-	Part    string      `doc:"part,text,a whole GPU,the minimum part of one GPU, as a percentage or memory size"`
+	Part    string      `doc:"part,text,a whole GPU,the minimum size of a GPU slice, as a percentage or memory size"`
 	Site    string      `doc:"site,name,any,the required site"`
 	Elastic *jobElastic `doc:"elastic,,exactly gang.gpus,other acceptable numbers of GPUs; Sluice chooses at each start"`
 }
 
 type jobElastic struct {
-	Min  int `doc:"min,int,required,the fewest GPUs"`
-	Max  int `doc:"max,int,required,the most GPUs"`
-	Step int `doc:"step,int,=1,the step between them"`
+	Min  int `doc:"min,int,required,the minimum number of GPUs"`
+	Max  int `doc:"max,int,required,the maximum number of GPUs"`
+	Step int `doc:"step,int,=1,the step between the acceptable numbers of GPUs"`
 }
 
 type jobRun struct {
@@ -64,7 +64,7 @@ type jobRun struct {
 	Mounts    []string           `doc:"mounts,word,none,the node's paths in the container: /data, /data:/set or /data:/set:ro"`
 	Isolation workload.Profile   `doc:"isolation,enum:open|sealed|strict|training,the tenant's,an isolation profile, stricter than the tenant's"`
 	Workdir   string             `doc:"workdir,path,the job's own folder,the working directory"`
-	Code      string             `doc:"code,word,none,the digest of a snapshot from sluice run, with which the job's folder begins"`
+	Code      string             `doc:"code,word,none,the digest of a code snapshot from sluice run, which is unpacked into the job's folder"`
 	Setup     string             `doc:"setup,command,none,a shell command that runs before the command at each start, such as pip install -r requirements.txt"`
 	Env       map[string]string  `doc:"env,command,none,environment variables"`
 	User      string             `doc:"user,word,the tenant's own account,a user that the Tenant lists"`
@@ -77,9 +77,9 @@ type jobRun struct {
 }
 
 type jobCheckpoint struct {
-	Signal string        `doc:"signal,word,=SIGTERM,the signal to save and exit"`
-	Grace  time.Duration `doc:"grace,span,=30s,the time to save; slow savers get more, up to Cluster.maxGrace"`
-	Every  time.Duration `doc:"every,span,not known,the interval of periodic saves, for estimating a stop's loss"`
+	Signal string        `doc:"signal,word,=SIGTERM,the signal that tells the job to save a checkpoint and exit"`
+	Grace  time.Duration `doc:"grace,span,=30s,the time that the job gets to save a checkpoint; Sluice extends it for slow jobs, up to Cluster.maxGrace"`
+	Every  time.Duration `doc:"every,span,not known,how often the job saves a checkpoint; Sluice uses it to estimate the work that a stop would lose"`
 	Dir    string        `doc:"dir,nodePath,none,the directory for checkpoints; {job} is the id; a relative path lies in each node's own data directory"`
 	Keep   int           `doc:"keep,int,all for 7 days,the number of earlier attempts whose checkpoints stay"`
 	From   string        `doc:"from,word,none,the name or id of an earlier job, whose newest checkpoint this job begins with"`
@@ -94,22 +94,22 @@ type jobValue struct {
 
 type jobLimits struct {
 	Time        time.Duration `doc:"time,span,no limit,the total run time; for a batch script, per attempt"`
-	Attempts    int           `doc:"attempts,int,=3,the number of failures that ends the job"`
-	Preemptions int           `doc:"preemptions,int,no limit,the most preemptions; after them the job is protected as by limits.protected; 0: no limit"`
+	Attempts    int           `doc:"attempts,int,=3,the number of failed attempts after which Sluice gives up"`
+	Preemptions int           `doc:"preemptions,int,no limit,the maximum number of preemptions; after them the job is protected as by limits.protected; 0: no limit"`
 	Protected   time.Duration `doc:"protected,span,=0s,the time without preemption after each start, up to the Tenant's limits.maxProtected"`
 	Lease       time.Duration `doc:"lease,span,=15m,how long the job may run on a node that reaches no server, up to the Tenant's limits.maxLease"`
-	Idle        time.Duration `doc:"idle,span,no limit,the longest idle time of all its GPUs; Sluice warns after three quarters"`
+	Idle        time.Duration `doc:"idle,span,no limit,how long all of the job's GPUs may be idle before Sluice stops it; a warning comes after three quarters of that time"`
 	Stall       time.Duration `doc:"stall,span,no limit,the longest time between two reported steps; the job then restarts from its checkpoint, which counts as a failure"`
 	OnIdle      string        `doc:"onIdle,enum:end|hold,end,end cancels an idle job; hold makes it save and wait for sluice job release"`
 }
 
 type jobAfter struct {
 	Job string `doc:"job,word,required,the other job's name or id"`
-	On  string `doc:"on,enum:success|end|failure|start,=success,its required outcome; end means any outcome"`
+	On  string `doc:"on,enum:success|end|failure|start,=success,the other job's required outcome; end means any outcome"`
 
-	Delay time.Duration `doc:"delay,span,=0s,the wait after its start"`
-	Whole bool          `doc:"whole,bool,=false,also waits for the rest of the other job's group, such as an array"`
-	Way   int           `doc:"way,int,=0,an alternative's number; the job starts once all conditions with the same number are met"`
+	Delay time.Duration `doc:"delay,span,=0s,how long to wait after the other job starts"`
+	Whole bool          `doc:"whole,bool,=false,also waits for the rest of the other job's group, such as a job array"`
+	Way   int           `doc:"way,int,=0,a number that groups dependencies into alternatives; the job starts once all dependencies with the same number are met"`
 }
 
 // notBuilt names what a job may be asked for one day and is refused until

@@ -59,7 +59,7 @@ bands:
 adders: [{name: network, price: 0.011 USD/kWh}]
 `},
 	KindCalendar: {
-		For: "A rule for known times: a ban on mining (forbids), a promise to the grid or a maintenance (reduce), a least draw (floor), or pay for power that is left undrawn (offer). " +
+		For: "A rule for known times: a ban on mining (forbids), a curtailment (reduce), a minimum draw (floor), or a payment for unused power (offer). " +
 			"A Calendar has one of the four. It applies when from, until, annual, dates, except and window all allow. A window belongs to the day on which it begins.",
 		Name: "its name, which is shown beside every device that it stops",
 		See:  "power/contracts.md",
@@ -78,7 +78,7 @@ window: {days: mon-fri, hours: "17:00-21:00", ramp: 2m}
 `},
 	KindTarget: {
 		For: "A minimum or maximum for one use, as a share or an amount. Finance may write these. " +
-			"`sluice policy plan` shows a target's cost, now and on the days when it begins or rises. `sluice target list` shows whether it is met, and `sluice target history` shows its past cost. " +
+			"`sluice policy plan` shows a target's cost, now and on the days when it begins or rises. `sluice target list` shows whether it is met, and `sluice report targets` shows its past cost. " +
 			"Two conflicting targets are refused, unless their tiers say which of them yields.",
 		Name: "its name",
 		Example: `kind: Target
@@ -91,7 +91,7 @@ glide: [{date: 2026-12-01, min: 5%}, {date: 2027-03-01, min: 20%}]
 max: 60%
 `},
 	KindOverride: {
-		For: "A person's temporary order: devices rest, mine, train, draw less, or keep their use. " +
+		For: "A temporary rule that a person sets: devices park, mine, run AI jobs, draw less, or keep their use. " +
 			"`sluice gpu park`, `sluice site curtail` and `sluice cluster freeze` write these.",
 		Name: "its name, which is shown beside every device that it touches",
 		See:  "admin/troubleshooting.md",
@@ -103,7 +103,7 @@ until: 2026-12-01T18:30:00Z
 reason: call from the grid operator
 `},
 	KindShadow: {
-		For:  "A second policy that changes nothing. The leader decides every hour under it too, and sluice plan shadow shows the money that it would have earned. There is one at most.",
+		For:  "A trial policy that changes nothing. The leader decides every hour under it too, and sluice plan shadow shows the money that it would have earned. There is one at most.",
 		See:  "finance/forecasts-and-reservations.md",
 		Name: "its name",
 		Example: `kind: Shadow
@@ -116,7 +116,7 @@ policy: |
 `},
 	KindPrices: aboutPrices,
 	KindCoin: {
-		For:  "A coin and its mining income. Mining it also needs a Pool and a Miner.",
+		For:  "A coin and its mining revenue. Mining it also needs a Pool and a Miner.",
 		Name: "its name, as in BTC",
 		Example: `kind: Coin
 name: RVN

@@ -28,28 +28,28 @@ type Meter struct {
 	Broker     string  `json:"broker" doc:"broker,word,none,the MQTT broker, such as mqtts://broker.example:8883; mqtt:// is without TLS; give this or prometheus"`
 	Topic      string  `json:"topic" doc:"topic,text,none,the topic of the readings, without wildcards"`
 	Path       string  `json:"path,omitempty" doc:"path,text,the whole message,the path of the number in a JSON message, such as $.ENERGY.Power"`
-	Phases     []Phase `json:"phases,omitempty" since:"12" doc:"phases,,one number,the numbers at the broker that add up to one reading"`
+	Phases     []Phase `json:"phases,omitempty" since:"12" doc:"phases,,one number,the MQTT values to add up into one reading, such as one per phase"`
 	Prometheus string  `json:"prometheus,omitempty" since:"12" doc:"prometheus,url,none,the address of a Prometheus server, without /api/v1"`
 	Query      string  `json:"query,omitempty" since:"12" doc:"query,text,none,the PromQL query that gives the power"`
-	Series     int64   `json:"series,omitempty" since:"12" doc:"series,int,1,the number of series that the query gives, such as 3 for three phases; they add up, and any other number is no reading"`
+	Series     int64   `json:"series,omitempty" since:"12" doc:"series,int,1,the number of series that the query gives, such as 3 for three phases; they add up, and a result with another count is ignored"`
 
 	Hall        workload.HallName `json:"hall,omitempty" since:"12" doc:"hall,name,the whole site,the hall that the meter measures"`
 	Transformer string            `json:"transformer,omitempty" since:"12" doc:"transformer,name,the whole site,the transformer that the meter measures"`
 
 	Unit      string        `json:"unit" doc:"unit,enum:W|kW|MW,required,the unit of the number"`
 	Measures  string        `json:"measures" doc:"measures,enum:import|export|solar,required,import: the power from the grid, negative while the site feeds in; export: the same with the other sign; solar: the power that the site generates"`
-	Import    *int64        `json:"import,omitempty" doc:"import,watts,0W with solar and else the caps of the site or hall alone,the most that may come from the grid; 0W: devices run on surplus alone"`
+	Import    *int64        `json:"import,omitempty" doc:"import,watts,0W with solar and else the caps of the site or hall alone,the maximum power to draw from the grid; 0W: devices run on surplus alone"`
 	OtherPeak *int64        `json:"other_peak,omitempty" since:"12" doc:"otherPeak,watts,their highest recorded draw,the most that the other loads at the meter can draw; devices leave room for it without readings or without a leader"`
-	Step      int64         `json:"step,omitempty" doc:"step,watts,100 W,the bound is a multiple of it; a greater step gives fewer orders"`
-	Hold      time.Duration `json:"hold,omitempty" doc:"hold,span,5 s,how long the bound stays after a change before it may rise; a fall never waits"`
-	Delay     time.Duration `json:"delay,omitempty" since:"12" doc:"delay,span,15 s,the longest time from a change of the draw until the broker or Prometheus has a value that shows it; the bound rises only after this time"`
-	Stale     time.Duration `json:"stale,omitempty" doc:"stale,span,30 s,the time without a reading by which devices have fallen to the limit minus otherPeak"`
+	Step      int64         `json:"step,omitempty" doc:"step,watts,100 W,the step in which the power cap changes; a larger step means fewer changes"`
+	Hold      time.Duration `json:"hold,omitempty" doc:"hold,span,5 s,how long the power cap must stay unchanged before it may rise; it falls without delay"`
+	Delay     time.Duration `json:"delay,omitempty" since:"12" doc:"delay,span,15 s,the longest time from a change of the draw until the broker or Prometheus has a value that shows it; the power cap rises only after this time"`
+	Stale     time.Duration `json:"stale,omitempty" doc:"stale,span,30 s,how soon after the last reading the devices must be down to the power cap minus otherPeak"`
 }
 
 // Phase is one of the numbers that add up to a meter's reading.
 type Phase struct {
-	Topic string `json:"topic,omitempty" doc:"topic,text,the meter's,the topic of its messages"`
-	Path  string `json:"path,omitempty" doc:"path,text,the meter's,the path of its number in a JSON message"`
+	Topic string `json:"topic,omitempty" doc:"topic,text,the meter's,the topic of the phase's messages"`
+	Path  string `json:"path,omitempty" doc:"path,text,the meter's,the path of the phase's number in a JSON message"`
 }
 
 // AtGrid reports whether the meter measures all that its site, hall or transformer takes from the grid.

@@ -23,14 +23,14 @@ type serviceDoc struct {
 type serviceJob struct {
 	Gang       jobGang        `doc:"gang,,required,the GPUs of one replica, all on one node"`
 	Run        *jobRun        `doc:"run,,only with lend,the server's process"`
-	Checkpoint *jobCheckpoint `doc:"checkpoint,,none,grace is the longest time for a stop, 2m by default"`
+	Checkpoint *jobCheckpoint `doc:"checkpoint,,none,how a replica stops; checkpoint.grace limits the time, 2m by default"`
 	Value      *jobValue      `doc:"value,,none,bid and priority"`
 	Limits     *jobLimits     `doc:"limits,,none,lease and protected time"`
 }
 
 type serviceReplicas struct {
-	Min    *int          `doc:"min,int,1; 0 with lend,the fewest replicas"`
-	Max    *int          `doc:"max,int,min; at least 1,the most replicas; 0 pauses the service"`
+	Min    *int          `doc:"min,int,1; 0 with lend,the minimum number of replicas"`
+	Max    *int          `doc:"max,int,min; at least 1,the maximum number of replicas; 0 pauses the service"`
 	Each   int           `doc:"each,int,a fixed number of replicas,the running and waiting requests that one replica should carry"`
 	Linger time.Duration `doc:"linger,span,=10m,how long demand must stay low before a replica stops"`
 
@@ -42,11 +42,11 @@ type serviceServe struct {
 	Ready   string        `doc:"ready,word,=/health,the path that answers 200 while the replica takes requests"`
 	Metrics string        `doc:"metrics,word,=/metrics,the path of the replica's Prometheus metrics"`
 	Load    []string      `doc:"load,word,required,the metrics that add up to the running and waiting requests"`
-	Unlist  time.Duration `doc:"unlist,span,=3s,the wait between leaving the list and draining; it must exceed the proxy's poll interval"`
+	Unlist  time.Duration `doc:"unlist,span,=3s,the wait between removing a replica from the endpoints and draining it; it must exceed the proxy's poll interval"`
 }
 
 type serviceLend struct {
-	To workload.Guest `doc:"to,enum:kubernetes|slurm,required,the guest"`
+	To workload.Guest `doc:"to,enum:kubernetes|slurm,required,the scheduler that borrows the nodes"`
 }
 
 // ParseService reads a file with exactly one Service, and returns its spec. The error is an *Errors.

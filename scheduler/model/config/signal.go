@@ -12,12 +12,12 @@ import (
 // Signal is an external source that limits a site's draw. Exactly one of OpenADR and Meter is set. The
 // leader turns its values into orders.
 type Signal struct {
-	Site    workload.SiteName `json:"site" doc:"site,name,required,the site that follows it"`
-	OpenADR *OpenADR          `json:"openadr,omitempty" doc:"openadr,,none,the OpenADR 3 server (VTN) whose events bound the site; give this or meter"`
+	Site    workload.SiteName `json:"site" doc:"site,name,required,the site that follows this signal"`
+	OpenADR *OpenADR          `json:"openadr,omitempty" doc:"openadr,,none,the OpenADR 3 server (VTN) whose events curtail the site; give this or meter"`
 	Meter   *Meter            `json:"meter,omitempty" doc:"meter,,none,a live meter, by MQTT or as a Prometheus query"`
 	User    string            `json:"user,omitempty" doc:"user,text,none,the client ID at the VTN, or the user at the broker or Prometheus"`
 	Secret  string            `json:"secret,omitempty" doc:"secret,name,none,the secret with the client secret or password (sluice secret set NAME --policy); without user, a bearer token for Prometheus"`
-	CA      string            `json:"ca,omitempty" doc:"ca,path,those of the system,a PEM file on the servers with the authority of the VTN, broker or Prometheus"`
+	CA      string            `json:"ca,omitempty" doc:"ca,path,those of the system,a PEM file on the servers with the certificate authority of the VTN, broker or Prometheus"`
 	// Certificate names a secret, because a path would let a policy use any key that a server can read.
 	Certificate string `json:"certificate,omitempty" since:"12" doc:"certificate,name,none,the secret with a client certificate and its key, both in PEM"`
 }
@@ -28,13 +28,13 @@ type OpenADR struct {
 	TokenURL   string        `json:"token_url,omitempty" doc:"tokenURL,url,/auth/token below url,the address that gives tokens for user and secret"`
 	Program    string        `json:"program" doc:"program,word,required,the ID of the program"`
 	Targets    []string      `json:"targets,omitempty" doc:"targets,text,all that the VTN shows,the site's names at the VTN; an event with targets counts only if it has one of these"`
-	Levels     []int64       `json:"levels,omitempty" doc:"levels,watts,none,the bounds for the levels 1, 2 and 3 of a SIMPLE event; the last also applies to higher levels"`
-	Every      time.Duration `json:"every,omitempty" doc:"every,span,5 s,how often the VTN is asked; at least 1s"`
+	Levels     []int64       `json:"levels,omitempty" doc:"levels,watts,none,the power caps for the levels 1, 2 and 3 of a SIMPLE event; the last also applies to higher levels"`
+	Every      time.Duration `json:"every,omitempty" doc:"every,span,5 s,how often Sluice polls the OpenADR server; at least 1s"`
 	Scopes     []string      `json:"scopes,omitempty" since:"12" doc:"scopes,word,those that the VTN grants unasked,the OAuth scopes to ask for, such as read_targets and write_reports"`
 	ClientName string        `json:"client_name,omitempty" since:"12" doc:"clientName,text,user or else the Signal's name,the sender's name in reports"`
-	Ignore     []string      `json:"ignore,omitempty" since:"12" doc:"ignore,word,none,the types of payloads, and the types or units of reports, that do not concern the site, such as ALERT_WIND or VOLTS; they give no order, report or incident"`
+	Ignore     []string      `json:"ignore,omitempty" since:"12" doc:"ignore,word,none,the types of payloads, and the types or units of reports, that do not concern the site, such as ALERT_WIND or VOLTS; they give no override, report or incident"`
 
-	ResponseTime time.Duration `json:"response_time,omitempty" since:"12" doc:"responseTime,span,none,the time that the contract allows from an event's creation or change until the draw is down; the proof judges by it"`
+	ResponseTime time.Duration `json:"response_time,omitempty" since:"12" doc:"responseTime,span,none,the time that the contract allows from an event's creation or change until the draw is down; the signed proof checks it"`
 }
 
 // SignalActor begins the name under which a Signal's orders stand in the audit.
@@ -112,8 +112,8 @@ func (v *validator) signal(d Document) {
 }
 
 var aboutSignal = About{
-	For:  "An external source that limits a site's draw: the events of an OpenADR 3 server, or a live meter by MQTT or Prometheus. Every signal becomes an order in the audit.",
-	Name: "its name; its orders are those of signal/NAME",
+	For:  "An external source that limits a site's draw: the events of an OpenADR 3 server, or a live meter by MQTT or Prometheus. Every signal becomes an override in the audit log.",
+	Name: "the signal's name; the author of its overrides is signal/NAME",
 	See:  "power/curtailment.md",
 	Example: `kind: Signal
 name: utility

@@ -8,7 +8,7 @@ import (
 
 // Tuning is a power limit and clocks for mining. Unlike a Mode, it leaves hashrate and draw to a trial.
 type Tuning struct {
-	Algorithm string `json:"algorithm,omitempty" doc:"algorithm,word,all without an entry of their own,its algorithm, spelt as in Coin"`
+	Algorithm string `json:"algorithm,omitempty" doc:"algorithm,word,all without an entry of their own,the entry's algorithm, spelt as in Coin"`
 	PowerCap  int64  `json:"power_cap,omitempty" doc:"powerCap,watts,not set,the power limit that is set on the device while it mines"`
 	Clocks    Clocks `json:"clocks,omitzero" doc:"clocks,,not set,the clocks that are set on a GPU while it mines, and restored afterwards"`
 }

@@ -60,7 +60,7 @@ func (p Relay) Notify(ctx context.Context, r *sluicev1.NotifyRequest) (*sluicev1
 		return nil, wire.ToStatus(workload.Errorf(workload.NotFound, "server %s has no such receiver", p.s.Self))
 	}
 	if !readable {
-		return nil, wire.ToStatus(workload.Errorf(workload.Invalid, "this is no message"))
+		return nil, wire.ToStatus(workload.Errorf(workload.Invalid, "the notification cannot be read"))
 	}
 	return &sluicev1.NotifyResponse{}, wire.ToStatus(p.s.send(ctx, routes[i], m))
 }

@@ -66,7 +66,7 @@ func (s *Service) consumeToken(ctx context.Context, r *sluicev1.EnrollRequest) (
 		return "", err
 	}
 	if !workload.ValidName(r.Name) {
-		return "", workload.Errorf(workload.Invalid, "%q is not a node name: use 1 to 63 of a-z, 0-9 and -", r.Name)
+		return "", workload.Errorf(workload.Invalid, "%q is not a node name: use 1 to 63 lower-case letters, digits or hyphens", r.Name)
 	}
 	key, err := identity.KeyOf(r.Csr)
 	if err != nil {
@@ -148,7 +148,7 @@ func (s *Service) authorizeRenewal(ctx context.Context, r *sluicev1.EnrollReques
 		return "", err
 	}
 	if id.Name != r.Name {
-		return "", workload.Errorf(workload.Denied, "%s may not speak for %.80q", id, r.Name)
+		return "", workload.Errorf(workload.Denied, "%s may not act on behalf of %.80q", id, r.Name)
 	}
 	if id.Role == identity.Server {
 		return id.Role, s.checkMember(ctx, id.Name)
@@ -158,9 +158,9 @@ func (s *Service) authorizeRenewal(ctx context.Context, r *sluicev1.EnrollReques
 	}
 	switch {
 	case (tokenStore{s.group}).Revoked(id, issued):
-		return "", workload.Errorf(workload.Denied, "%s was shut out of the cluster", id).Hint("an admin lets it in again with a new join token: sluice token node %s", id.Name)
+		return "", workload.Errorf(workload.Denied, "%s was shut out of the cluster", id).Hint("ask an admin for a new join token: sluice token node %s", id.Name)
 	case !s.group.View().Nodes.Has(workload.NodeID(id.Name)):
-		return "", workload.Errorf(workload.Denied, "node %s was removed from the cluster", id.Name).Hint("an admin lets it in again with a new join token: sluice token node %s", id.Name)
+		return "", workload.Errorf(workload.Denied, "node %s was removed from the cluster", id.Name).Hint("ask an admin for a new join token: sluice token node %s", id.Name)
 	}
 	return id.Role, nil
 }

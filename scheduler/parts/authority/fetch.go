@@ -45,7 +45,7 @@ func Fetch(id string, servers []string, joinToken, own, dir string) (*identity.C
 		case err != nil:
 			return nil, err
 		case trust.Pin() != token.Pin:
-			return nil, workload.Errorf(workload.Denied, "%s showed another authority than the join token names", addr)
+			return nil, workload.Errorf(workload.Denied, "%s showed another certificate authority than the join token names", addr)
 		case len(resp.CaKey) == 0:
 			return nil, workload.Errorf(workload.Denied, "the join token is for a node, or %s is too old to let a server in", addr).Hint("sluice token server %s", id)
 		}

@@ -61,7 +61,7 @@ func callHolder[R any](ctx context.Context, s *Service, ask func(context.Context
 			return none, err
 		}
 	}
-	return none, workload.Errorf(workload.Unavailable, "no server that holds the authority's key answers").Hint("sluice cluster authority shows which do")
+	return none, workload.Errorf(workload.Unavailable, "no server that holds the certificate authority's key answers").Hint("sluice cluster authority shows which do")
 }
 
 func (s *Service) certify(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
@@ -73,8 +73,8 @@ func (s *Service) certify(ctx context.Context, r *sluicev1.EnrollRequest) (*slui
 // forwardEnroll forwards a machine's request, with its proof, to a server that holds the key.
 func (s *Service) forwardEnroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
 	if r.Token == "" && len(r.Expired) == 0 { // An old agent sends no proof, and must try another server itself.
-		return nil, workload.Errorf(workload.Unavailable, "server %s does not hold the authority's key, and %s proves nothing that another one could check", s.Self, identity.CallerFrom(ctx).Actor()).
-			Hint("name all servers to the agent, or upgrade it")
+		return nil, workload.Errorf(workload.Unavailable, "server %s does not hold the certificate authority's key, and %s sent no proof that another server could verify", s.Self, identity.CallerFrom(ctx).Actor()).
+			Hint("list all servers in the agent's --servers, or upgrade the agent")
 	}
 	if r.Token != "" {
 		token, err := identity.ParseJoinToken(r.Token)
@@ -94,7 +94,7 @@ func (s *Service) forwardEnroll(ctx context.Context, r *sluicev1.EnrollRequest) 
 func (p Holder) Certify(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
 	err := p.s.checkMember(ctx, identity.CallerFrom(ctx).Name)
 	if err == nil && !p.s.keys.ca.HoldsKey() {
-		err = workload.Errorf(workload.Unavailable, "server %s does not hold the authority's key", p.s.Self)
+		err = workload.Errorf(workload.Unavailable, "server %s does not hold the certificate authority's key", p.s.Self)
 	}
 	if err != nil {
 		return nil, wire.ToStatus(err)
@@ -106,14 +106,14 @@ func (p Holder) Certify(ctx context.Context, r *sluicev1.EnrollRequest) (*sluice
 // checkMember refuses a server that was removed, even if its certificate is still valid.
 func (s *Service) checkMember(ctx context.Context, id string) error {
 	if err := s.group.CatchUp(ctx); err != nil {
-		return workload.Errorf(workload.Unavailable, "server %s cannot tell whether %s is still of the cluster: %w", s.Self, id, err)
+		return workload.Errorf(workload.Unavailable, "server %s cannot tell whether %s still belongs to the cluster: %w", s.Self, id, err)
 	}
 	for _, m := range s.group.Servers() {
 		if m.ID == id {
 			return nil
 		}
 	}
-	return workload.Errorf(workload.Denied, "server %s is not of this cluster", id).Hint("an admin lets it in with a new join token: sluice token server %s", id)
+	return workload.Errorf(workload.Denied, "server %s does not belong to this cluster", id).Hint("ask an admin for a new join token: sluice token server %s", id)
 }
 
 // ShareAuthority gives the key to a server that is chosen to keep it.
@@ -130,7 +130,7 @@ func (s *Service) shareAuthority(ctx context.Context, to string, next bool) (*sl
 		return s.nextAuthority(ctx)
 	}
 	if keepers := s.group.View().Authority.Keepers; len(keepers) > 0 && !slices.Contains(keepers, to) {
-		return nil, workload.Errorf(workload.Denied, "server %s is not chosen to keep the authority's key", to)
+		return nil, workload.Errorf(workload.Denied, "server %s is not chosen to keep the certificate authority's key", to)
 	}
 	key, err := s.keys.ca.KeyPEM()
 	return &sluicev1.ShareAuthorityResponse{Key: key}, err
@@ -232,17 +232,17 @@ func (s *Service) SetKeepers(ctx context.Context, req *sluicev1.KeepAuthorityReq
 			continue
 		}
 		if d := s.group.Ask(ctx, m); d == nil {
-			return nil, workload.Errorf(workload.Unavailable, "server %s does not answer, and could not take the authority's key", m.ID).Hint("name servers that run: sluice cluster members")
+			return nil, workload.Errorf(workload.Unavailable, "server %s does not answer, and could not take the certificate authority's key", m.ID).Hint("name servers that run: sluice cluster members")
 		}
 		keepers = append(keepers, m.ID)
 	}
 	for _, id := range req.Servers {
 		if !slices.Contains(keepers, id) {
-			return nil, workload.Errorf(workload.NotFound, "server %.80q is not of this cluster", id).Hint("sluice cluster members")
+			return nil, workload.Errorf(workload.NotFound, "server %.80q does not belong to this cluster", id).Hint("sluice cluster members")
 		}
 	}
 	if len(s.holders(ctx)) == 0 {
-		return nil, workload.Errorf(workload.Unavailable, "no server that answers holds the authority's key").
+		return nil, workload.Errorf(workload.Unavailable, "no server that answers holds the certificate authority's key").
 			Hint("start one of %s, or put a copy of ca.key back on a server and restart it", shortList(s.group.View().Authority.Keepers))
 	}
 	slices.Sort(keepers)
@@ -273,6 +273,6 @@ func (s *Service) CheckRemoval(ctx context.Context, removed string) error {
 	if len(stay) > 0 && (len(keepers) == 0 || slices.ContainsFunc(stay, func(id string) bool { return slices.Contains(keepers, id) })) {
 		return nil
 	}
-	return workload.Errorf(workload.Conflict, "no other server that answers keeps the authority's key: without %s no server could certify a machine", removed).
-		Hint("sluice cluster authority keep SERVER gives it to another one first; --force removes %s all the same", removed)
+	return workload.Errorf(workload.Conflict, "no other server that answers keeps the certificate authority's key: without %s no server could certify a machine", removed).
+		Hint("sluice cluster authority keep SERVER gives it to another one first; --force removes %s anyway", removed)
 }

@@ -85,7 +85,7 @@ func (k *Keys) open() error {
 		case k.conf.JoinToken != "":
 			ca, err = Fetch(k.conf.ID, k.conf.Join, k.conf.JoinToken, k.identityDir(), dir)
 		case !k.conf.Bootstrap:
-			return workload.Errorf(workload.Invalid, "%s holds no authority", dir).
+			return workload.Errorf(workload.Invalid, "%s holds no certificate authority", dir).
 				Hint("give --join-token with a token from `sluice token server %s`, or start with --bootstrap to make a new cluster", k.conf.ID)
 		default:
 			ca, err = identity.CreateCA(dir, "c-"+randomHex(4), now)

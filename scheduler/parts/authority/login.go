@@ -36,7 +36,7 @@ func (s *Service) IssueLogin(ctx context.Context, who login.Person) (string, wor
 	if len(rights.Roles) == 0 {
 		s.Logger.Info("a login was refused: no binding names the person", "name", who.Name, "groups", shortList(who.Groups))
 		return "", 0, workload.Errorf(workload.Denied, "%s may do nothing here: no RoleBinding names them or a group of theirs (%s)", who.Name, cmp.Or(shortList(who.Groups), "they have none")).
-			Hint("an admin lets people in by a RoleBinding with role: viewer and subjects: [%s] or [%sNAME]", who.Name, identity.GroupPrefix)
+			Hint("ask an admin to apply a RoleBinding with role: viewer and subjects: [%s] or [%sNAME]", who.Name, identity.GroupPrefix)
 	}
 	expires := now.Add(provider.Life)
 	token, rec := identity.NewLogin(who.Name, groupsToStore(v, who.Groups), int64(now), int64(expires))

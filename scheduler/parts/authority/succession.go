@@ -82,7 +82,7 @@ func (s *Service) followAuthority(ctx context.Context, a state.Authority) error 
 		if len(s.keys.trust.Authorities()) > 1 { // Otherwise it was dropped before a restart.
 			// A connection keeps the certificate with which it was opened, and the old authority's become
 			// invalid. Nodes therefore reconnect with their current ones.
-			s.nodes.EndAll(workload.Errorf(workload.Unavailable, "the cluster has another authority: come again"))
+			s.nodes.EndAll(workload.Errorf(workload.Unavailable, "the cluster's certificate authority has changed: try again"))
 		}
 	}
 	if err := s.keys.ca.Follow(next, key, beside...); err != nil {
@@ -98,7 +98,7 @@ func (s *Service) followAuthority(ctx context.Context, a state.Authority) error 
 			return err
 		}
 		if !bytes.Equal(s.keys.cred.Leaf().AuthorityKeyId, next.SubjectKeyId) {
-			return workload.Errorf(workload.Unavailable, "the server that signs has not followed yet")
+			return workload.Errorf(workload.Unavailable, "the signing server has not switched to the new certificate authority yet")
 		}
 		changed = true
 	}
@@ -148,7 +148,7 @@ func (s *Service) Replace(ctx context.Context, req *sluicev1.ReplaceAuthorityReq
 		}
 		step = &state.AuthorityChanged{Step: state.AuthorityTrusted, CA: next.Certificate, Key: next.Key, From: s.keys.trust.CA().Raw}
 	} else if waits := s.laggingMachines(ctx); len(waits) > 0 && !req.Force && s.group.View().Authority.Step == state.AuthorityTrusted {
-		return nil, workload.Errorf(workload.Conflict, "%d machines do not know the next authority yet: %s", len(waits), shortList(waits)).
+		return nil, workload.Errorf(workload.Conflict, "%d machines do not know the next certificate authority yet: %s", len(waits), shortList(waits)).
 			Hint("wait for them, upgrade those that are old, remove those that are gone; --force leaves them behind, and they must enrol again")
 	}
 	if err := s.changeAuthority(ctx, step); err != nil {

@@ -77,7 +77,7 @@ type tokenStore struct{ group Group }
 // Waiting returns the reason why this server may not know a valid token yet, or nil.
 func (t tokenStore) Waiting() error {
 	if t.group.View().Index == 0 {
-		return workload.Errorf(workload.Unavailable, "this server has no state yet: it is not in the group, or was not sent anything").
+		return workload.Errorf(workload.Unavailable, "this server has no state yet: it has not joined the cluster, or has not received its data").
 			Hint("ask another server")
 	}
 	if !t.group.Started() {

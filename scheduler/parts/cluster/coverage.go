@@ -56,7 +56,7 @@ func (s *Service) admitCovered(command []byte) error {
 	if failure != nil {
 		return failure
 	}
-	return workload.Errorf(workload.NotLeader, "server %s has not taken up its duties yet", s.Self)
+	return workload.Errorf(workload.NotLeader, "server %s is not ready yet", s.Self)
 }
 
 // logLapse commits a lapse, if there is one, and reports whether it did. The caller leads and

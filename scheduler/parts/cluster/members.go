@@ -84,7 +84,7 @@ func (s *Service) HandOver(ctx context.Context, req *sluicev1.TransferLeadership
 	if req.Server != "" {
 		i := slices.IndexFunc(others, func(m raftlog.Server) bool { return m.ID == req.Server })
 		if i < 0 {
-			return nil, workload.Errorf(workload.NotFound, "server %q is not a voter of the group", req.Server).Hint("sluice cluster members")
+			return nil, workload.Errorf(workload.NotFound, "server %q is not a voter of the cluster", req.Server).Hint("sluice cluster members")
 		}
 		d := s.Ask(ctx, others[i])
 		if d == nil {
@@ -140,7 +140,7 @@ func (s *Service) Remove(ctx context.Context, req *sluicev1.RemoveServerRequest,
 	}
 	if need := voters/2 + 1; live < need && !req.Force {
 		return nil, workload.Errorf(workload.Conflict, "of the %d voters that would stay %d can be reached, and %d must agree on anything", voters, live, need).
-			Hint("start the others first; --force removes %s all the same", req.Server)
+			Hint("start the others first; --force removes %s anyway", req.Server)
 	}
 	if !req.Force {
 		if err := mayGo(ctx, req.Server); err != nil {

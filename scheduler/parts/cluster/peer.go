@@ -27,7 +27,7 @@ func (s *Service) Peer() Peer { return Peer{s} }
 func (p Peer) Propose(ctx context.Context, r *sluicev1.ProposeRequest) (*sluicev1.ProposeResponse, error) {
 	caller := identity.CallerFrom(ctx).Name
 	if _, member := p.s.findMember(caller); !member && p.s.replica.IsLeader() { // its certificate is good for days
-		return nil, wire.ToStatus(workload.Errorf(workload.Denied, "server %s is not of this cluster", caller))
+		return nil, wire.ToStatus(workload.Errorf(workload.Denied, "server %s does not belong to this cluster", caller))
 	}
 	if err := checkStamp(r.Command, caller); err != nil {
 		return nil, wire.ToStatus(err)

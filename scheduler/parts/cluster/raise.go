@@ -25,8 +25,8 @@ func (s *Service) Raise(ctx context.Context, req *sluicev1.RaiseCommandsRequest,
 	}
 	s.findOutdated(ctx)
 	if behind := s.behindNow(); len(behind) > 0 {
-		return nil, workload.Errorf(workload.Conflict, "server %s does not read commands of version %d, or does not answer", strings.Join(behind, ", "), to).
-			Hint("upgrade and start it, or remove it if it is gone for good: sluice cluster members")
+		return nil, workload.Errorf(workload.Conflict, "server %s does not support cluster version %d, or does not answer", strings.Join(behind, ", "), to).
+			Hint("upgrade and start it, or remove it if it is gone permanently: sluice cluster members")
 	}
 	if !req.WithoutBackup {
 		if err := covers(ctx, newest); err != nil {

@@ -32,10 +32,10 @@ func (s *Service) admit(command []byte) error {
 		return nil
 	}
 	if !leads { // its first duty is to ask the others; the proposer waits
-		return workload.Errorf(workload.NotLeader, "server %s has not taken up its duties yet", s.Self)
+		return workload.Errorf(workload.NotLeader, "server %s is not ready yet", s.Self)
 	}
 	if behind := s.schemaText(); behind != "" {
-		return workload.Errorf(workload.Unavailable, "this needs version %d of the commands, and the cluster is at version %d%s", needs, v.Agreed(), behind).
+		return workload.Errorf(workload.Unavailable, "this needs cluster version %d, and the cluster is at version %d%s", needs, v.Agreed(), behind).
 			Hint("upgrade every server, or remove those that are gone (sluice cluster members), then sluice cluster raise")
 	}
 	return part.NotRaisedError(needs, v.Agreed())

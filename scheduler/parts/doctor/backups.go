@@ -38,20 +38,20 @@ func (c Checkup) checkBackups(m *sluicev1.GetMembersResponse, now time.Time) {
 		maxAge = 2 * time.Duration(intervalMs) * time.Millisecond
 	}
 	age := now.Sub(time.UnixMilli(newest))
-	const backupAdvice = "sluice cluster snapshot save FILE; --backup-to has the servers take them: docs/admin/troubleshooting.md#backups"
+	const backupAdvice = "sluice cluster snapshot save FILE; --backup-to on the servers turns on automatic backups: docs/admin/troubleshooting.md#backups"
 	switch {
 	case !reported:
 	case newest == 0 && destination == "":
-		c.Advise("backups", backupAdvice, "none was taken yet")
+		c.Advise("backups", backupAdvice, "no backup was taken yet")
 	case newest == 0:
-		c.OK("backups", "the first goes to %s", destination)
+		c.OK("backups", "the first backup will go to %s", destination)
 	case age > maxAge && destination == "":
-		c.Advise("backups", backupAdvice, "the newest is %s old", display.Duration(age.Milliseconds()))
+		c.Advise("backups", backupAdvice, "the newest backup is %s old", display.Duration(age.Milliseconds()))
 	case age > maxAge:
 		c.Warn("backups", "read the leader's log, and check "+destination, "the newest is %s old", display.Duration(age.Milliseconds()))
 	case destination == "":
-		c.OK("backups", "the newest is %s old; no automatic backups are set up", display.Duration(age.Milliseconds()))
+		c.OK("backups", "the newest backup is %s old; no automatic backups are set up", display.Duration(age.Milliseconds()))
 	default:
-		c.OK("backups", "the newest is %s old; they go to %s", display.Duration(age.Milliseconds()), destination)
+		c.OK("backups", "the newest backup is %s old; backups go to %s", display.Duration(age.Milliseconds()), destination)
 	}
 }

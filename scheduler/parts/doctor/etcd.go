@@ -29,7 +29,7 @@ func (c Checkup) checkEtcd(serverID string, members []*sluicev1.StoreMember) {
 		}
 	}
 	if len(down) > 0 {
-		next := "check that they run, and that " + serverID + " reaches them: with fewer than a majority no policy can be changed"
+		next := "check that the etcd members run, and that " + serverID + " reaches them: with fewer than a majority no policy can be changed"
 		report := c.Warn
 		if members[0].GetEmbedded() {
 			next = "a running server repairs its member within a minute; if not, see its log"
@@ -39,12 +39,12 @@ func (c Checkup) checkEtcd(serverID string, members []*sluicev1.StoreMember) {
 		} else if servers := ownEtcdServers(members); servers != "" {
 			next = "systemctl restart etcd there; if that member is missing or has lost its data, first: sluice cluster replace-etcd --servers " + servers
 		}
-		report("etcd", next, "%d of %d cannot be used: %s", len(down), len(members), display.FirstFew(down))
+		report("etcd", next, "%d of %d members cannot be used: %s", len(down), len(members), display.FirstFew(down))
 	}
 	for _, text := range unhealthy {
 		next := "see its log"
 		if strings.Contains(text, "NOSPACE") {
-			next = "etcdctl compact, defrag and alarm disarm; give it more by --quota-backend-bytes"
+			next = "run etcdctl compact, defrag and alarm disarm; raise etcd's --quota-backend-bytes"
 		}
 		c.Fail("etcd", next, "%s", text)
 	}

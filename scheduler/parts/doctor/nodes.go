@@ -53,7 +53,7 @@ func OldAgents(nodes []*sluicev1.Node, serverVersion string) (old []string) {
 
 func (c Checkup) checkAgents(nodes []*sluicev1.Node, serverVersion string) {
 	if old := OldAgents(nodes, serverVersion); len(old) > 0 {
-		c.Advise("agents", "upgrade them: an old agent cannot run every job", "these agents have another version than the server: %s", display.FirstFew(old))
+		c.Advise("agents", "upgrade these agents: an old agent cannot run every job", "these agents have another version than the server: %s", display.FirstFew(old))
 	}
 }
 
@@ -68,5 +68,5 @@ func (c Checkup) checkQuarantinedDevices(gpus []*sluicev1.Gpu) {
 		c.Warn("devices", "sluice explain gpu DEVICE", "in quarantine: %s", display.FirstFew(out))
 		return
 	}
-	c.OK("devices", "none of %d in quarantine", len(gpus))
+	c.OK("devices", "none of %d devices is in quarantine", len(gpus))
 }

@@ -52,7 +52,7 @@ func (c Checkup) checkPolicyDocuments(docs *sluicev1.ListPoliciesResponse) {
 		c.Fail("policy", "apply them again", "cannot be used: %s", display.FirstFew(docs.GetInvalid()))
 	}
 	if len(ignoredFields) > 0 {
-		c.Advise("policy", "do not rely on them", "stored, but not acted on: %s", display.FirstFew(ignoredFields))
+		c.Advise("policy", "do not rely on these fields", "stored, but not acted on: %s", display.FirstFew(ignoredFields))
 	}
 	if len(docs.GetInvalid())+len(ignoredFields) == 0 {
 		c.OK("policy", "%s, every field acted on", display.Count(int64(len(docs.GetPolicies())), "document"))
@@ -68,7 +68,7 @@ func (c Checkup) checkAlgorithms(docs []config.Document) {
 		notes = append(notes, slices.DeleteFunc(d.Unmatched(set), func(note string) bool { return !strings.HasSuffix(note, "?") })...)
 	}
 	if len(notes) > 0 {
-		c.Advise("algorithms", "spell them alike in Coin, Miner and DeviceProfile", "%s", display.FirstFew(notes))
+		c.Advise("algorithms", "spell the algorithms' names the same way in Coin, Miner and DeviceProfile", "%s", display.FirstFew(notes))
 	}
 }
 

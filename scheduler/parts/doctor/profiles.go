@@ -31,7 +31,7 @@ func (c Checkup) checkProfiles(gpus []*sluicev1.Gpu) {
 		c.Advise("profiles", "give its power in a DeviceProfile; sluice example profiles shows examples", "%s reports no power, so it mines at any price", names(unmetered))
 	}
 	if len(unminable) > 0 {
-		c.Advise("profiles", "for mining, a Coin with a Pool and a Miner has to name the algorithm of one of the profile's modes", "nothing is there to mine for %s", names(unminable))
+		c.Advise("profiles", "to mine, add a Coin, a Pool and a Miner for an algorithm in the profile's modes", "the policy has no coin to mine for %s", names(unminable))
 	}
 	if n > 0 {
 		c.Advise("profiles", "sluice example profiles shows examples; sluice policy apply -f FILE", "%s no work: no DeviceProfile names %s", display.Count(n, "device")+" can be given", names(unknown))

@@ -41,10 +41,10 @@ func UnfinishedUpgrade(m *sluicev1.GetMembersResponse) (text, next string) {
 	case m.GetCommands() == 0 || newest <= m.GetCommands(): // Zero means that an older server answered.
 		return "", ""
 	case m.GetCommandsReady() > m.GetCommands():
-		return fmt.Sprintf("at version %d, though all servers read %d: new features wait, and the old version can come back", m.GetCommands(), m.GetCommandsReady()),
+		return fmt.Sprintf("at version %d, though all servers support %d: new features stay off until you finalise the upgrade", m.GetCommands(), m.GetCommandsReady()),
 			"sluice cluster snapshot save FILE, then sluice cluster raise"
 	}
-	return fmt.Sprintf("at version %d, and some servers read %d", m.GetCommands(), newest), "upgrade the others: sluice cluster members -o wide"
+	return fmt.Sprintf("at version %d, and some servers support %d", m.GetCommands(), newest), "upgrade the other servers: sluice cluster members -o wide"
 }
 
 // Leader returns the leader, or nil if it cannot be reached. Servers go on naming a dead leader
@@ -63,17 +63,17 @@ func (c Checkup) CheckServers(m *sluicev1.GetMembersResponse) {
 	up, voters := Quorum(m)
 	switch {
 	case Leader(m) == nil:
-		c.Fail("leader", fmt.Sprintf("start servers until %d of the %d voters reach one another; if that many are not left: docs/admin/recovery.md", voters/2+1, voters), "none; %d of %d voters can be reached", up, voters)
+		c.Fail("leader", fmt.Sprintf("start servers until %d of the %d voters reach one another; if that many are not left: docs/admin/recovery.md", voters/2+1, voters), "no leader; %d of %d voters can be reached", up, voters)
 	case up < voters:
 		c.Warn("leader", "start the others, or sluice cluster remove those that are gone for good", "%s in term %d; %d of %d voters can be reached, %d must be", m.GetLeader(), m.GetTerm(), up, voters, voters/2+1)
 	default:
 		c.OK("leader", "%s in term %d; all %d voters can be reached", m.GetLeader(), m.GetTerm(), voters)
 	}
 	if voters == 2 {
-		c.Advise("voters", "add a third server", "two voters stop when either does")
+		c.Advise("voters", "add a third server", "with two voting servers, the cluster stops if either one fails")
 	}
 	if m.GetFrozen() {
-		next := "sluice cluster thaw, once its reason has passed"
+		next := "sluice cluster thaw, when the freeze is no longer needed"
 		if m.GetFrozenBy() == state.RestoreFreeze {
 			next = "sluice cluster thaw, once sluice node list shows the nodes ready: no device gets work until then"
 		}
@@ -85,13 +85,13 @@ func (c Checkup) CheckServers(m *sluicev1.GetMembersResponse) {
 	historyExists := slices.ContainsFunc(m.GetMembers(), (*sluicev1.Member).GetHistoryComplete)
 	for _, s := range m.GetMembers() {
 		if s.GetState() == "unreachable" && s.GetTrouble() != "" { // Only its clock could be read.
-			c.Fail(s.GetId(), "set the clock and repair NTP there", "is unreachable: %s", s.GetTrouble())
+			c.Fail(s.GetId(), "set the clock and repair NTP on that server", "is unreachable: %s", s.GetTrouble())
 			continue
 		}
 		if !Reachable(s) {
 			next := "check that it runs and is reachable at " + cmp.Or(s.GetGrpcAddress(), s.GetRaftAddress())
 			if Leader(m) != nil { // No server can be removed without a leader.
-				next += "; sluice cluster remove " + s.GetId() + " only if it, or its disk, is gone for good"
+				next += "; sluice cluster remove " + s.GetId() + " only if it, or its disk, is gone permanently"
 			}
 			c.Fail(s.GetId(), next, "is %s", s.GetState())
 			continue
@@ -125,16 +125,16 @@ func (c Checkup) checkServer(s *sluicev1.Member, historyExists bool) {
 	}
 	switch left := time.Until(time.UnixMilli(s.GetCertificateUntilMs())); {
 	case left <= 0:
-		c.Fail(s.GetId()+" certificate", "its log says why it cannot renew it: journalctl -u sluice-server", "has ended")
+		c.Fail(s.GetId()+" certificate", "the server's log says why it cannot renew its certificate: journalctl -u sluice-server", "has ended")
 	case left < CertificateWarn:
 		c.Warn(s.GetId()+" certificate", "its log says why it cannot renew it: journalctl -u sluice-server", "ends in %s", display.Duration(left.Milliseconds()))
 	}
 	if free, size := s.GetDiskFree(), s.GetDiskSize(); free >= 0 && size > 0 {
 		switch {
 		case free < diskFreeFailBytes:
-			c.Fail(s.GetId()+" disk", "make room below its data directory", "has %s left", display.Bytes(free))
+			c.Fail(s.GetId()+" disk", "free disk space for the server's data directory", "has %s left", display.Bytes(free))
 		case free < size/100*diskFreeWarnPercent:
-			c.Advise(s.GetId()+" disk", "make room below its data directory", "has %s left of %s", display.Bytes(free), display.Bytes(size))
+			c.Advise(s.GetId()+" disk", "free disk space for the server's data directory", "has %s left of %s", display.Bytes(free), display.Bytes(size))
 		}
 	}
 	if store := wire.ConditionFromProto(s.GetStoreCondition(), s.GetStoreTrouble()); store.Fails() {
@@ -148,7 +148,7 @@ func (c Checkup) checkServer(s *sluicev1.Member, historyExists bool) {
 		if historyExists {
 			report = c.Warn
 		}
-		report(s.GetId()+" history", "the server fetches it from the others; after a restore from a backup no server has it", "has a gap: the ledger cannot be verified there")
+		report(s.GetId()+" history", "the server fetches the missing history from the other servers; after a restore from a backup, none of them has it", "has a gap: the books cannot be verified there")
 	}
 	if books := wire.ConditionFromProto(s.GetBooksCondition(), s.GetBooksCopy()); books.Fails() {
 		c.Warn(s.GetId()+" books", books.Next, "are not copied: %s", books.Text)

@@ -31,7 +31,7 @@ func (c Checkup) checkTenants(docs *sluicev1.ListPoliciesResponse, nodes []*slui
 		return
 	}
 	if !docs.GetBindingsRequired() {
-		c.Advise("tenants", "bind every person, then set bindings: required in the Cluster document; "+tenantsDocPath, "a token without a binding has rights")
+		c.Advise("tenants", "give every person a RoleBinding, then set bindings: required in the Cluster document; "+tenantsDocPath, "tokens have permissions even without a RoleBinding")
 	}
 	var open, unlisted []string
 	for _, d := range tenants {
@@ -48,7 +48,7 @@ func (c Checkup) checkTenants(docs *sluicev1.ListPoliciesResponse, nodes []*slui
 	}{
 		{open, "jobs run without isolation or as root", "take isolation: open and root: true out of the Tenant"},
 		{unlisted, "containers may mount every folder that their account can reach", "list the folders under mounts of the Tenant, or write mounts: [none]"},
-		{describeSharedAccounts(tenants), "tenants share an account of the nodes", "give each its own users, or rename a tenant"},
+		{describeSharedAccounts(tenants), "tenants share a Linux account on the nodes", "give each tenant its own users, or rename a tenant"},
 		{poorlyIsolatedNodes(nodes), "nodes cannot keep tenants apart", "run this version of the agent as root, with cgroups of version 2, on Linux 5.10 or later"},
 	} {
 		if len(f.names) > 0 {
@@ -56,7 +56,7 @@ func (c Checkup) checkTenants(docs *sluicev1.ListPoliciesResponse, nodes []*slui
 		}
 	}
 	if len(c.Findings) == before {
-		c.OK("tenants", "%d are kept apart", len(tenants))
+		c.OK("tenants", "%d tenants are isolated from each other", len(tenants))
 	}
 }
 

@@ -15,8 +15,8 @@ func TestDoctorNamesEachGapBetweenTenants(t *testing.T) {
 		unbound      bool
 		want         string
 	}{
-		{"mounts: [none]", apart, false, "ok: 2 are kept apart"},
-		{"mounts: [none]", apart, true, "warn: a token without a binding has rights"},
+		{"mounts: [none]", apart, false, "ok: 2 tenants are isolated from each other"},
+		{"mounts: [none]", apart, true, "warn: tokens have permissions even without a RoleBinding"},
 		{"mounts: [none]\nisolation: open", apart, false, "warn: jobs run without isolation or as root: b"},
 		{"", apart, false, "warn: containers may mount every folder that their account can reach: b"},
 		{"mounts: [none]", "own accounts, pid namespace, mount namespace; not: tenant network", false, "warn: nodes cannot keep tenants apart: n1 (no tenant network)"},

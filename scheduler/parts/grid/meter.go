@@ -109,7 +109,7 @@ func (m *LiveMeter) decide(v *state.View, market workload.Instant, now time.Time
 		fault = workload.Errorf(workload.Unavailable, "no reading came from Prometheus in time").Hint("scrape the exporter more often than meter.stale")
 	default:
 		topics := strings.Join(newPhaseSum(m.Meter).topics(), ", ")
-		fault = workload.Errorf(workload.Unavailable, "no reading came on %s in time", topics).Hint("look at the meter, and at meter.topic")
+		fault = workload.Errorf(workload.Unavailable, "no reading came on %s in time", topics).Hint("check the meter, and at meter.topic")
 	}
 	if len(want) == 0 {
 		return want, fault

@@ -66,7 +66,7 @@ func (s *Service) poll(ctx context.Context, signal *config.Signal, m *LiveMeter)
 		}
 		watts, valid := toWatts(signal.Meter, sample.Value)
 		if !valid {
-			return workload.Errorf(workload.Invalid, "the query gives %g, which is no power", sample.Value).Hint("correct meter.query or meter.unit")
+			return workload.Errorf(workload.Invalid, "the query gives %g, which is not a power reading", sample.Value).Hint("correct meter.query or meter.unit")
 		}
 		m.setTrouble(nil)
 		if sample.Taken != taken {
@@ -144,7 +144,7 @@ func (s *phaseSum) trouble(now time.Time, stale time.Duration) error {
 			return p.err
 		}
 		if now.Sub(p.at) > stale && now.Sub(s.began) > stale {
-			return workload.Errorf(workload.Unavailable, "no reading came on %s for %s", p.Topic, workload.FormatSpan(stale)).Hint("look at the meter, and at meter.phases")
+			return workload.Errorf(workload.Unavailable, "no reading came on %s for %s", p.Topic, workload.FormatSpan(stale)).Hint("check the meter, and at meter.phases")
 		}
 	}
 	return nil
@@ -158,12 +158,12 @@ func parseWatts(m *config.Meter, p config.Phase, message []byte) (int64, error) 
 	case err != nil && !json.Valid(message):
 		return 0, workload.Errorf(workload.Invalid, "a message on %s says %.60q, which is not JSON", p.Topic, message).Hint("for a bare number leave meter.path out")
 	case err != nil:
-		return 0, workload.Errorf(workload.Invalid, "a message on %s has nothing at %s", p.Topic, p.Path).Hint("look at a message, and correct meter.path")
+		return 0, workload.Errorf(workload.Invalid, "a message on %s has nothing at %s", p.Topic, p.Path).Hint("check a message, and correct meter.path")
 	}
 	n, err := strconv.ParseFloat(strings.Trim(text, "\" \t\r\n"), 64)
 	watts, valid := toWatts(m, n)
 	if err != nil || !valid {
-		return 0, workload.Errorf(workload.Invalid, "a message on %s says %.60q, which is no power", p.Topic, text).Hint("for a message in JSON give meter.path, and for several numbers meter.phases")
+		return 0, workload.Errorf(workload.Invalid, "a message on %s says %.60q, which is not a power reading", p.Topic, text).Hint("for a message in JSON give meter.path, and for several numbers meter.phases")
 	}
 	return watts, nil
 }

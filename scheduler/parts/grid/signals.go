@@ -156,7 +156,7 @@ func (s *Service) transport(signal *config.Signal) (*http.Transport, error) {
 			return t, nil
 		}
 	}
-	return nil, workload.Errorf(workload.Invalid, "ca: %s is no readable file with certificates", signal.CA).Hint("put it on every server")
+	return nil, workload.Errorf(workload.Invalid, "ca: %s is not a readable file with certificates", signal.CA).Hint("put it on every server")
 }
 
 // clientCertificate opens the secret with a signal's certificate and key.

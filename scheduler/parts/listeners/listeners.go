@@ -71,7 +71,7 @@ func Listen(what, flag, addr string) (net.Listener, error) {
 	l, err := net.Listen("tcp", addr)
 	if errors.Is(err, syscall.EADDRNOTAVAIL) {
 		return nil, workload.Errorf(workload.Unavailable, "cannot listen for %s on %s: this machine has no such address", what, addr).
-			Hint("give its own with %s; after a change of addresses: sluice cluster move", flag)
+			Hint("give one of this machine's addresses with %s; after a change of addresses: sluice cluster move", flag)
 	}
 	if err != nil {
 		return nil, workload.Errorf(workload.Unavailable, "cannot listen for %s on %s: %w", what, addr, err).

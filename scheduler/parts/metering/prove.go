@@ -87,7 +87,7 @@ func findCall(q *power.Reader, id string) (proof.Call, error) {
 		e := c.Steps[0]
 		choices = append(choices, fmt.Sprintf("%s (%s at %s)", e.ID(), e.Kind, strings.TrimSuffix(string(e.Site)+"/"+string(e.Hall), "/")))
 	}
-	return proof.Call{}, workload.Errorf(workload.Invalid, "%s has %d obligations", id, len(found)).Hint("name one by its ID: %s", strings.Join(choices, ", "))
+	return proof.Call{}, workload.Errorf(workload.Invalid, "%s has %d curtailments or other power rules", id, len(found)).Hint("name one by its ID: %s", strings.Join(choices, ", "))
 }
 
 // recordedUntil returns the end of a proof's period. That is the end of the recorded history while more may

@@ -44,6 +44,6 @@ func Content(ctx context.Context, v *state.View) string {
 
 // NotRaisedError returns the error for a command that the log cannot hold before the cluster is raised.
 func NotRaisedError(needs, agreed int) error {
-	return workload.Errorf(workload.Conflict, "this needs version %d of the commands, and the cluster is at version %d", needs, agreed).
-		Hint("once every server is upgraded an admin types: sluice cluster raise")
+	return workload.Errorf(workload.Conflict, "this needs cluster version %d, and the cluster is at version %d", needs, agreed).
+		Hint("upgrade every server, then have an admin finalise the upgrade: sluice cluster raise")
 }

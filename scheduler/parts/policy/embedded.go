@@ -200,7 +200,7 @@ func (s *Service) Share(ctx context.Context) error {
 		return err
 	}
 	if _, newer := leader.Policy(s.group.View(), snap); newer {
-		return workload.Errorf(workload.Unavailable, "a change of the policy is on its way into the log")
+		return workload.Errorf(workload.Unavailable, "a policy change is still being committed")
 	}
 	return s.found(ctx, "a second server joins")
 }

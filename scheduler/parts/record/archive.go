@@ -88,7 +88,7 @@ func (s *Service) checkArchive(ctx context.Context, to place.Place) error {
 		return nil
 	}
 	if to == nil {
-		return workload.Errorf(workload.Unavailable, "old history is in a place for backups, and the cluster has none now").Hint("name that place with --backup-to: %s", next)
+		return workload.Errorf(workload.Unavailable, "old history was archived with the backups, but the cluster no longer has a backup location").Hint("name that location with --backup-to: %s", next)
 	}
 	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
 	defer cancel()

@@ -221,7 +221,7 @@ func (s *Service) backups() *sluicev1.Backups {
 func (s *Service) CheckBackupCurrent(ctx context.Context, newest *sluicev1.Backups) error {
 	const save, without = "sluice cluster snapshot save FILE, then sluice cluster raise", "; --without-backup does without"
 	if newest.GetNewestMs() == 0 {
-		return workload.Errorf(workload.Conflict, "there is no backup, and the program before can only come back by one").Hint(save + without)
+		return workload.Errorf(workload.Conflict, "there is no backup, and a rollback to the previous version would need one").Hint(save + without)
 	}
 	last, what, err := s.lastSetupChange(ctx)
 	if err != nil {

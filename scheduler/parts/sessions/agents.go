@@ -35,7 +35,7 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 	}
 	hello := first.GetHello()
 	if hello == nil {
-		return workload.Errorf(workload.Invalid, "a session begins with Hello")
+		return workload.Errorf(workload.Invalid, "a session must begin with a Hello message")
 	}
 	if err := identity.MaySpeakFor(identity.CallerFrom(stream.Context()), identity.Agent, hello.Node); err != nil {
 		return err
@@ -187,7 +187,7 @@ func (s *Service) receive(ctx context.Context, stream sluicev1.AgentService_Sess
 				deliver(body.Log)
 			}
 		case *sluicev1.AgentMessage_Hello:
-			return workload.Errorf(workload.Invalid, "a session has one Hello")
+			return workload.Errorf(workload.Invalid, "a session may send only one Hello message")
 		}
 	}
 }

@@ -39,7 +39,7 @@ func (s *Service) relayCheckpoint(req *sluicev1.CheckpointRead, stream sluicev1.
 	for {
 		reply, err := holder.Recv()
 		if err != nil {
-			return workload.Errorf(workload.Unavailable, "node %s broke off", node)
+			return workload.Errorf(workload.Unavailable, "node %s interrupted the transfer", node)
 		}
 		if err := stream.Send(reply); err != nil || reply.GetEnd() != nil {
 			return err

@@ -43,7 +43,7 @@ func (s *Service) Visit(ctx context.Context, node workload.NodeID) (ExecStream, 
 		return nil, nil, workload.Errorf(workload.Unavailable, "node %s is not connected", node).Hint("sluice node show %s says since when", node)
 	}
 	if !ses.supportsExec {
-		return nil, nil, workload.Errorf(workload.Unavailable, "the agent of node %s is older than this: it takes neither commands nor signals for its jobs", node).Hint("install this version there; its jobs continue meanwhile")
+		return nil, nil, workload.Errorf(workload.Unavailable, "the agent of node %s is too old to pass commands or signals to its jobs", node).Hint("upgrade the agent on that node; its jobs continue meanwhile")
 	}
 	ticket := rand.Text()
 	w := &pendingExec{node: node, stream: make(chan sluicev1.AgentService_AttendServer, 1), done: make(chan struct{})}
@@ -109,7 +109,7 @@ func (a Agents) acceptCallback(stream sluicev1.AgentService_AttendServer) error 
 	delete(a.s.execs.pending, first.GetTicket())
 	a.s.execs.mu.Unlock()
 	if w == nil {
-		return workload.Errorf(workload.NotFound, "nobody waits for this visit any more")
+		return workload.Errorf(workload.NotFound, "the client of this command has disconnected")
 	}
 	if err := identity.MaySpeakFor(identity.CallerFrom(stream.Context()), identity.Agent, string(w.node)); err != nil {
 		return err

@@ -51,7 +51,7 @@ func (s *simulation) period() workload.Window { return workload.Window{From: s.f
 // checkSize returns an error if simulating the period so many times would take too long for this fleet.
 func checkSize(v *state.View, from, until workload.Instant, runs int) error {
 	if days := int64(until-from+dayMillis-1) / dayMillis; days*int64(runs*v.Devices.Len()) > maxDeviceDays {
-		return workload.Errorf(workload.Invalid, "%d days of %d devices in %d simulations are more than a server decides while you wait", days, v.Devices.Len(), runs).
+		return workload.Errorf(workload.Invalid, "%d days of %d devices in %d simulations are too much for one preview", days, v.Devices.Len(), runs).
 			Hint("ask for fewer days or variants, or use sluice sim run --history")
 	}
 	return nil

@@ -154,8 +154,8 @@ func Open(name string) (*File, error) {
 	}
 	out, err := read(f, info.Size())
 	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "%s is no whole backup: %w", name, err).
-			Hint("take another copy of the file, or an older backup")
+		return nil, workload.Errorf(workload.Invalid, "%s is not a complete backup: %w", name, err).
+			Hint("use another copy of the file, or an older backup")
 	}
 	out.name = name
 	return out, nil

@@ -45,7 +45,7 @@ func (p Projection) Open(dir string, read func(*sql.DB) error) (*sql.DB, error) 
 		return nil, err
 	}
 	if db, err = p.open(path, read); err != nil {
-		return nil, workload.Errorf(workload.Internal, "%s in %s: %w", p.Name, dir, err).Hint("look at the disk, and start this server again")
+		return nil, workload.Errorf(workload.Internal, "%s in %s: %w", p.Name, dir, err).Hint("check the disk, and start this server again")
 	}
 	return db, nil
 }

@@ -85,7 +85,7 @@ func (q Question) ByJob() bool { return q.has("job") || q.has("service") }
 func (q Question) grain() (grain, error) {
 	switch {
 	case q.has("hour") && q.ByJob():
-		return grain{}, workload.Errorf(workload.Invalid, "jobs are booked by the day, not by the hour").Hint("ask by job and day, or by hour and person")
+		return grain{}, workload.Errorf(workload.Invalid, "jobs are booked by the day, not by the hour").Hint("group by job and day, or by hour and person")
 	case q.Until != 0 && (q.ByJob() || q.Known):
 		return grain{}, workload.Errorf(workload.Invalid, "jobs and closed months are booked by the day, so they cannot be cut at an hour").Hint("ask for whole days")
 	case q.has("hour"):

@@ -76,7 +76,7 @@ func (s *Source) Apply(ctx context.Context, batch config.Batch, check int64) (in
 }
 
 func conflict(check int64) error {
-	return workload.Errorf(workload.Conflict, "the policy changed after revision %d", check).Hint("plan again against the policy of now")
+	return workload.Errorf(workload.Conflict, "the policy changed after revision %d", check).Hint("plan again against the current policy")
 }
 
 // operations turns edits into operations on etcd and checks their size. The deletion of a
@@ -150,7 +150,7 @@ func admit(now *config.Set, edits []config.Edit) error {
 // somebody deleted by hand after the revision checked.
 func (s *Source) unchanged(ctx context.Context, check int64, now config.Snapshot, at position) error {
 	if check > now.Revision {
-		return workload.Errorf(workload.Conflict, "revision %d is ahead of the policy's revision %d", check, now.Revision).Hint("plan again against the policy of now")
+		return workload.Errorf(workload.Conflict, "revision %d is ahead of the policy's revision %d", check, now.Revision).Hint("plan again against the current policy")
 	}
 	if check == now.Revision || check == 0 {
 		return nil
@@ -162,7 +162,7 @@ func (s *Source) unchanged(ctx context.Context, check int64, now config.Snapshot
 	defer cancel()
 	then, err := s.client.Get(call, s.prefix, clientv3.WithPrefix(), clientv3.WithKeysOnly(), clientv3.WithRev(check-at.offset))
 	if errors.Is(err, rpctypes.ErrCompacted) {
-		return workload.Errorf(workload.Conflict, "revision %d is too old to compare with", check).Hint("plan again against the policy of now")
+		return workload.Errorf(workload.Conflict, "revision %d is too old to compare with", check).Hint("plan again against the current policy")
 	}
 	if err != nil {
 		return s.failure("compare policy", err)

@@ -112,7 +112,7 @@ func (o Options) tls() (*tls.Config, error) {
 	if o.CACert != "" {
 		pem, err := os.ReadFile(o.CACert)
 		if err != nil {
-			return nil, workload.Errorf(workload.Invalid, "read etcd's authority: %w", err)
+			return nil, workload.Errorf(workload.Invalid, "read etcd's certificate authority: %w", err)
 		}
 		c.RootCAs = x509.NewCertPool()
 		if !c.RootCAs.AppendCertsFromPEM(pem) {

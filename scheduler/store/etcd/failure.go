@@ -31,7 +31,7 @@ var keepHandshake = grpc.WithChainUnaryInterceptor(func(ctx context.Context, met
 func (s *Source) failure(op string, err error) error {
 	if errors.Is(err, errHandshake) {
 		return workload.Errorf(workload.Unavailable, "%s: etcd at %s: %w", op, s.endpoints, err).
-			Hint("check that etcd's certificate names this address, and that each side trusts the other's authority")
+			Hint("check that etcd's certificate names this address, and that each side trusts the other's certificate authority")
 	}
 	told, is := errors.AsType[rpctypes.EtcdError](rpctypes.Error(err))
 	if !is {

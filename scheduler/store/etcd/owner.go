@@ -36,7 +36,7 @@ func (l Logged) foreign(o Owner) bool {
 
 func (s *Source) errForeign(o Owner, own Logged) error {
 	return workload.Errorf(workload.Conflict, "etcd at %s belongs to %s, and this is %s", s.endpoints, o, Owner{own.Cluster, own.ClusterID}).
-		Hint("give each cluster an etcd of its own; if the other is gone for good: %s", s.Release())
+		Hint("give each cluster an etcd of its own; if the other is gone permanently: %s", s.Release())
 }
 
 // Release returns the command with which a person frees the prefix for another cluster.

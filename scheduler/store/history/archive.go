@@ -106,7 +106,7 @@ func (l *Log) ArchiveOldest(before int64, prefix string) (*Archived, error) {
 	// The name follows from the content, so servers with equal files share one object.
 	a.Object = fmt.Sprintf("%shistory-%020d-%.16s.jsonl.gz", prefix, a.First, a.SHA256)
 	if !a.valid() {
-		return nil, workload.Errorf(workload.Invalid, "%q is no name for an archived file", a.Object)
+		return nil, workload.Errorf(workload.Invalid, "%q is not a name for an archived file", a.Object)
 	}
 	if _, err := a.download(archive); err != nil {
 		if err := l.upload(archive, a.Object, text); err != nil {
@@ -144,13 +144,13 @@ func (l *Log) upload(archive Archive, object string, text []byte) error {
 // may be able to write to the archive.
 func (a Archived) download(archive Archive) ([]byte, error) {
 	if archive == nil {
-		return nil, workload.Errorf(workload.Unavailable, "%w has entries %d to %d in %s, and this server has no place for backups", ErrArchive, a.First, a.End.Index, a.Object).
+		return nil, workload.Errorf(workload.Unavailable, "%w has entries %d to %d in %s, and this server has no backup location", ErrArchive, a.First, a.End.Index, a.Object).
 			Hint("name the place that holds this file with --backup-to: docs/admin/retention.md#old-history")
 	}
 	var packed boundedBuffer
 	if err := archive.Get(a.Object, &packed); err != nil && !errors.Is(err, errAlteredObject) {
 		return nil, workload.Errorf(workload.Unavailable, "%w cannot be read from %s: %v", ErrArchive, a.Object, err).
-			Hint("check that the place of backups answers and has this file: docs/admin/retention.md#old-history")
+			Hint("check that the backup location answers and has this file: docs/admin/retention.md#old-history")
 	}
 	var text []byte
 	z, err := gzip.NewReader(bytes.NewReader(packed))
@@ -159,7 +159,7 @@ func (a Archived) download(archive Archive) ([]byte, error) {
 	}
 	if err != nil || sha256.Sum256(text) != a.SHA256 {
 		return nil, workload.Errorf(workload.Internal, "%w in %s", errAlteredObject, a.Object).
-			Hint("put this file back from a copy of the place of backups")
+			Hint("put this file back from a copy of the backup location")
 	}
 	return text, nil
 }

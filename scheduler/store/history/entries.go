@@ -19,7 +19,7 @@ func Each(dir string, f func(Entry) error) error {
 			return err
 		}
 		if archived != nil {
-			return workload.Errorf(workload.Unavailable, "entries %d to %d have moved from %s to the place of backups, as %s", archived.First, archived.End.Index, dir, archived.Object).
+			return workload.Errorf(workload.Unavailable, "entries %d to %d have moved from %s to the backup location, as %s", archived.First, archived.End.Index, dir, archived.Object).
 				Hint("unpack the archived files into a copy of the folder: docs/admin/retention.md#old-history")
 		}
 		_, bad, err := scan(dir, name, func(e Entry, _ int64) error {

@@ -109,7 +109,7 @@ func (l *Log) Append(e Entry) error {
 	}
 	if err := l.write(e, line, hash); err != nil {
 		l.broken = workload.Errorf(workload.Internal, "history entry %d: %w", e.Index, err).
-			Hint("look at the disk under %s and start this server again", l.dir)
+			Hint("check the disk under %s and start this server again", l.dir)
 		return l.broken
 	}
 	l.head = Head{e.Index, hash}
@@ -263,7 +263,7 @@ func (l *Log) Sync() error {
 		if err := tail.Sync(); err != nil && !errors.Is(err, os.ErrClosed) {
 			// What the kernel kept of these pages is unknown: never try again.
 			err = workload.Errorf(workload.Internal, "syncing the history: %w", err).
-				Hint("look at the disk under %s and start this server again", l.dir)
+				Hint("check the disk under %s and start this server again", l.dir)
 			l.mu.Lock()
 			l.broken = err
 			l.mu.Unlock()

@@ -67,7 +67,7 @@ func Open(dir string) (*Log, error) {
 	}
 	if !marked {
 		return nil, workload.Errorf(workload.Internal, "the history in %s ends before entry %d, which was there and durable: its tail is missing", dir, m.Index).
-			Hint("restore %s from a backup of this server, or move the directory away, remove this server from the group and join it again", m.File)
+			Hint("restore %s from a backup of this server, or move the directory away, remove this server from the cluster and join it again", m.File)
 	}
 	if n := len(l.segs); n > 0 && l.segs[n-1].archived == nil && l.segs[n-1].size < l.rotate {
 		l.tail, err = os.OpenFile(filepath.Join(dir, l.segs[n-1].name), os.O_WRONLY|os.O_APPEND, 0o600)

@@ -169,7 +169,7 @@ const MaxCommand = 3 << 20
 func (c *Config) fill() error {
 	switch {
 	case !workload.ValidName(c.ID):
-		return workload.Errorf(workload.Invalid, "server id %q must be 1 to 63 of a-z, 0-9 and hyphen", c.ID)
+		return workload.Errorf(workload.Invalid, "server id %q must be 1 to 63 lower-case letters, digits or hyphens", c.ID)
 	case c.Dir == "" || c.Machine == nil || c.Listener == nil:
 		return workload.Errorf(workload.Invalid, "a replica needs a directory, a machine and a listener")
 	case c.TLS == nil && !loopback(c.Listener.Addr()):

@@ -56,7 +56,7 @@ func claim(dir, id string) (life string, err error) {
 		name, life, _ := strings.Cut(whole, " ")
 		if sum != lifeSum(whole) {
 			return "", workload.Errorf(workload.Internal, "%s is damaged", file).
-				Hint("remove the server from the group, move the directory away and join again")
+				Hint("remove the server from the cluster, move the directory away and join again")
 		}
 		if name != id {
 			return "", workload.Errorf(workload.Conflict, "%s holds the log of server %q, not of %q", dir, name, id).
@@ -69,7 +69,7 @@ func claim(dir, id string) (life string, err error) {
 	}
 	if HasState(dir) {
 		return "", workload.Errorf(workload.Conflict, "%s holds a log but no %s file", dir, lifeFile).
-			Hint("remove the server from the group, move the directory away and join again")
+			Hint("remove the server from the cluster, move the directory away and join again")
 	}
 	number := make([]byte, 4)
 	rand.Read(number) // never fails
@@ -139,8 +139,8 @@ func (r *Replica) found() {
 }
 
 func (r *Replica) errLost() error {
-	return workload.Errorf(workload.Conflict, "the group knows server %s by a log that is not in %s: it was lost or replaced", r.conf.ID, r.conf.Dir).
-		Hint("bring that directory back; or, if it is gone for good, run sluice cluster remove %s, and start this one with --join on an empty directory", r.conf.ID)
+	return workload.Errorf(workload.Conflict, "the cluster knows server %s by a log that is not in %s: it was lost or replaced", r.conf.ID, r.conf.Dir).
+		Hint("bring that directory back; or, if it is gone permanently, run sluice cluster remove %s, and start this one with --join on an empty directory", r.conf.ID)
 }
 
 // Dismiss ends this life for good: the server leaves, and never starts from this directory again.

@@ -11,7 +11,7 @@ import (
 
 // errChanging: a second change made before the first is committed would be
 // judged by a group that may never come to be.
-var errChanging = workload.Errorf(workload.Conflict, "another change of the group's members is under way").Hint("wait until it is done")
+var errChanging = workload.Errorf(workload.Conflict, "another change of the cluster's members is under way").Hint("wait until it is done")
 
 // AddVoter takes a server into the group; this one must lead, and the new one
 // must already listen, or a group of one would wait for it. A member that asks
@@ -32,13 +32,13 @@ func (r *Replica) add(ctx context.Context, n Server, votes bool) error {
 	for _, s := range r.Servers() {
 		switch {
 		case s.ID == n.ID && s.Life != n.Life:
-			return workload.Errorf(workload.Conflict, "server %s is in the group with the log of another data directory: this one was lost or replaced", n.ID).
-				Hint("bring that directory back; or, if it is gone for good, run sluice cluster remove %s, and it joins again", n.ID)
+			return workload.Errorf(workload.Conflict, "server %s is in the cluster with the log of another data directory: this one was lost or replaced", n.ID).
+				Hint("bring that directory back; or, if it is gone permanently, run sluice cluster remove %s, and it joins again", n.ID)
 		case s.ID == n.ID && s.Address == n.Address && (s.Voter || !votes):
 			return r.VerifyLeader(ctx)
 		case s.ID != n.ID && s.Address == n.Address:
 			return workload.Errorf(workload.Conflict, "server %s already has the address %s", s.ID, n.Address).
-				Hint("remove %s first if it is gone for good", s.ID)
+				Hint("remove %s first if it is gone permanently", s.ID)
 		}
 	}
 	if !r.changing.TryLock() {
@@ -72,7 +72,7 @@ func (r *Replica) Remove(ctx context.Context, id string) error {
 		if err := r.VerifyLeader(ctx); err != nil {
 			return err
 		}
-		return workload.Errorf(workload.NotFound, "server %q is not in the group", id)
+		return workload.Errorf(workload.NotFound, "server %q is not in the cluster", id)
 	}
 	if others == 0 {
 		return workload.Errorf(workload.Conflict, "server %s is the last voter and cannot be removed", id)

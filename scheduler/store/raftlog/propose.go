@@ -167,14 +167,14 @@ func (r *Replica) mapError(err error) error {
 	case errors.Is(err, errFull):
 		return r.errLow()
 	case errors.Is(err, errBroken), errors.Is(err, raft.ErrRaftShutdown) && broken != nil:
-		return workload.Errorf(workload.Unavailable, "server %s left the group because its disk failed", r.conf.ID).
+		return workload.Errorf(workload.Unavailable, "server %s left the cluster because its disk failed", r.conf.ID).
 			Hint("ask another server")
 	case errors.Is(err, raft.ErrRaftShutdown):
 		return workload.Errorf(workload.Unavailable, "server %s is stopping", r.conf.ID).Hint("ask another server")
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		return r.notLeader()
 	case errors.Is(err, raft.ErrLeadershipLost), errors.Is(err, raft.ErrAbortedByRestore):
-		return workload.Errorf(workload.Unavailable, "server %s ceased to lead before the command was committed; it may still be", r.conf.ID).
+		return workload.Errorf(workload.Unavailable, "server %s ceased to lead before the command was committed; it may still take effect", r.conf.ID).
 			Hint("send it again with the same request id")
 	case errors.Is(err, raft.ErrEnqueueTimeout):
 		return workload.Errorf(workload.Unavailable, "server %s is too busy to take the command", r.conf.ID).Hint("send it again")
@@ -187,7 +187,7 @@ func (r *Replica) notLeader() error {
 	if leader, ok := r.Leader(); ok && leader.ID != r.conf.ID {
 		return workload.Errorf(workload.NotLeader, "server %s does not lead; %s at %s does", r.conf.ID, leader.ID, leader.Address)
 	}
-	return workload.Errorf(workload.NotLeader, "server %s does not lead, and knows of none that does", r.conf.ID)
+	return workload.Errorf(workload.NotLeader, "server %s does not lead, and knows of no leader", r.conf.ID)
 }
 
 // noLeader says who is missing and since when.
@@ -214,7 +214,7 @@ func (r *Replica) noLeader() error {
 	}
 	if len(voters) == 0 {
 		return workload.Errorf(workload.Unavailable, "%s, and server %s is in no group yet", who.String(), r.conf.ID).
-			Hint("join it to a running server, or start it as the first of a new group")
+			Hint("join it to a running server, or start it as the first of a new cluster")
 	}
 	return workload.Errorf(workload.Unavailable, "%s", who.String()).
 		Hint("%d of the voters %s must reach one another", len(voters)/2+1, strings.Join(voters, ", "))

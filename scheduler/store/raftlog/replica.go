@@ -88,7 +88,7 @@ func Open(conf Config) (_ *Replica, err error) {
 	disk, err := conf.openStore(logDir, log.Named("log"))
 	if err != nil {
 		return nil, workload.Errorf(workload.Internal, "opening the log in %s: %w", logDir, err).
-			Hint("nothing was changed; restore the directory, or remove this server from the group, move %s away and join again", conf.Dir)
+			Hint("nothing was changed; restore the directory, or remove this server from the cluster, move %s away and join again", conf.Dir)
 	}
 	files, _ := disk.(*diskStore)
 	if conf.wrapStore != nil {
@@ -146,7 +146,7 @@ func (r *Replica) start(log *hclogger) error {
 			Suffrage: raft.Voter, ID: rc.LocalID, Address: r.trans.LocalAddr()}}}
 		if err := raft.BootstrapCluster(rc, logs, r.store, snaps, r.trans, first); err != nil {
 			r.trans.Close()
-			return fmt.Errorf("making a new group: %w", err)
+			return fmt.Errorf("making a new cluster: %w", err)
 		}
 	}
 	r.raft, err = raft.NewRaft(rc, r.fsm, logs, r.store, snaps, r.trans)
@@ -169,7 +169,7 @@ func (r *Replica) start(log *hclogger) error {
 // unusable is the error of a directory that cannot be started from.
 func (r *Replica) unusable(err error) error {
 	return workload.Errorf(workload.Internal, "starting from %s: %w", r.conf.Dir, err).
-		Hint("nothing was changed; remove this server from the group, move the directory away and join again")
+		Hint("nothing was changed; remove this server from the cluster, move the directory away and join again")
 }
 
 // complete refuses a log and snapshots that do not meet, or that end before what

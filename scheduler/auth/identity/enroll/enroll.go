@@ -31,7 +31,7 @@ func Node(ctx context.Context, servers []string, token, node, dir string) (*iden
 	}
 	if token == "" && !known {
 		return nil, workload.Errorf(workload.Denied, "node %s has no certificate yet", node).
-			Hint("make a join token with `sluice token node %s` and give it with --join-token or SLUICE_JOIN_TOKEN", node)
+			Hint("run `sluice token node %s --invite`, then the `sluice node join` command that it prints; or set SLUICE_JOIN_TOKEN", node)
 	}
 	if token != "" {
 		t, err := identity.ParseJoinToken(token)
@@ -87,7 +87,7 @@ func enrollWithToken(ctx context.Context, servers []string, token identity.JoinT
 		return nil, err
 	}
 	if trust.Pin() != token.Pin {
-		return nil, workload.Errorf(workload.Denied, "the server showed another authority than the join token names")
+		return nil, workload.Errorf(workload.Denied, "the server showed another certificate authority than the join token names")
 	}
 	if err := trust.With(resp.Authorities...); err != nil {
 		return nil, err

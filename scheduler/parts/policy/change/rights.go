@@ -25,8 +25,8 @@ func (c Change) Authorize(v *state.View, caller identity.Caller) error {
 			exists bool
 		}{{before, was}, {after, is}} {
 			if d.exists && !caller.Operates(siteOf(v, d.Document)) {
-				return workload.Errorf(workload.Denied, "%s may not change %s: it is not of site %s alone", caller.Actor(), e.Key(), caller.Sites[0]).
-					Hint("operators of a site change its Site document and orders (Override) whose scope names the site, or a node or device of it")
+				return workload.Errorf(workload.Denied, "%s may not change %s: it affects more than site %s", caller.Actor(), e.Key(), caller.Sites[0]).
+					Hint("a site's operators may change its Site document, and overrides for that site, its nodes or its devices")
 			}
 		}
 	}
@@ -54,7 +54,7 @@ func siteOf(v *state.View, d config.Document) workload.SiteName {
 // AuthorizeApproval returns an error unless the caller may approve the change. Its proposer may not.
 func (c Change) AuthorizeApproval(v *state.View, caller identity.Caller, proposer string) error {
 	if caller.Actor() == proposer {
-		return workload.Errorf(workload.Denied, "%s has proposed it, and it takes a second person", proposer).Hint("somebody else approves it; sluice policy reject takes it back")
+		return workload.Errorf(workload.Denied, "%s proposed this change, so a second person must approve it", proposer).Hint("ask another person to approve it, or withdraw it with sluice policy reject")
 	}
 	if c.ChangesRights(v) {
 		return identity.MayBind(caller, v.RulesOf(c.After))

@@ -23,7 +23,7 @@ func ShadowPolicy(v *state.View, d config.Document) (*config.Set, error) {
 	}
 	for _, doc := range docs {
 		if !slices.Contains(shadowKinds, doc.Kind) {
-			return nil, workload.Errorf(workload.Invalid, "%s: a second policy cannot hold %s", file, doc.Key()).Hint("it may hold %s", shadowKinds)
+			return nil, workload.Errorf(workload.Invalid, "%s: a trial policy cannot hold %s", file, doc.Key()).Hint("it may hold %s", shadowKinds)
 		}
 	}
 	c, err := Parse(v, file, d.Shadow.Policy, nil)

@@ -105,7 +105,7 @@ func (s *store) responseError(res *http.Response) error {
 	err := workload.Errorf(workload.Unavailable, "%s answers %s: %.100s %.300s", s, res.Status, why.Code, why.Message)
 	switch {
 	case why.Code == "RequestTimeTooSkewed":
-		return err.Hint("make NTP work on this server")
+		return err.Hint("fix NTP on this server")
 	case why.Code == "ExpiredToken" || why.Code == "InvalidToken":
 		return err.Hint("renew the temporary key; a server reads AWS_SHARED_CREDENTIALS_FILE again for each request")
 	case why.Code == "NoSuchKey":

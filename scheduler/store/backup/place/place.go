@@ -92,7 +92,7 @@ func Open(address string, access Access) (Place, error) {
 		return folder(filepath.Clean(address)), nil
 	}
 	bad := func(format string, args ...any) error {
-		return workload.Errorf(workload.Invalid, "bucket for backups: "+format, args...).Hint("it is written s3:https://HOST/BUCKET/PREFIX, or s3://BUCKET/PREFIX at Amazon")
+		return workload.Errorf(workload.Invalid, "bucket for backups: "+format, args...).Hint("write it as s3:https://HOST/BUCKET/PREFIX, or s3://BUCKET/PREFIX at Amazon")
 	}
 	if path, amazon := strings.CutPrefix(rest, "//"); amazon {
 		if access.Region == "" {

@@ -120,7 +120,7 @@ func fiscalYear(m *sluicev1.Books, first time.Month) (time.Time, error) {
 		year = year.AddDate(-1, 0, 0)
 	}
 	if end := min(year.AddDate(1, 0, -1).Format(time.DateOnly), from.Format("2006")+"-12-31"); m.GetTo() > end {
-		return year, workload.Errorf(workload.Invalid, "a batch of DATEV lies within one year, and this one ends on %s", end).Hint("--to %s, and another file for the rest", end)
+		return year, workload.Errorf(workload.Invalid, "a DATEV batch must stay within one fiscal year, which ends on %s", end).Hint("--to %s, and another file for the rest", end)
 	}
 	return year, nil
 }

@@ -115,7 +115,7 @@ func (j Journal) Rows(m *sluicev1.Books, names Names) ([][]sheet.Cell, error) {
 		return nil, err
 	}
 	if j.maxLines > 0 && len(entries) > j.maxLines {
-		return nil, workload.Errorf(workload.Invalid, "%d lines are more than the %d that Xero takes of one file", len(entries), j.maxLines).Hint("write fewer months at once: --from, --to")
+		return nil, workload.Errorf(workload.Invalid, "%d lines are more than the %d that Xero accepts in one file", len(entries), j.maxLines).Hint("write fewer months at once: --from, --to")
 	}
 	rows := [][]sheet.Cell{sheet.Row(j.heads...)}
 	for _, e := range entries {
@@ -158,7 +158,7 @@ func journal(m *sluicev1.Books, accounts map[string]string, codes bool) ([]journ
 				account, usual = accounts["training"], "Compute revenue"
 			}
 			if account == "" && codes {
-				return nil, workload.Errorf(workload.Invalid, "which account takes %s?", p.key).Hint("--account %s=CODE", p.key)
+				return nil, workload.Errorf(workload.Invalid, "an account code is missing for %s", p.key).Hint("--account %s=CODE", p.key)
 			}
 			out = append(out, journalLine{number: number, key: p.key, date: last, site: site, account: cmp.Or(account, usual),
 				text: p.account + " of " + about, amount: amount})

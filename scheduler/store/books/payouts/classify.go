@@ -157,7 +157,7 @@ func (p *fileReader) checkNotWithdrawals() error {
 		return nil
 	}
 	return workload.Errorf(workload.Invalid, "%s: did these coins leave an account? By %s it is a list of withdrawals", p.HeaderLocation(), hint).
-		Hint("an exchange's withdrawals are no income: import its deposits; if they are a pool's payouts, give --income all")
+		Hint("an exchange's withdrawals are not mining revenue: import its deposits; if they are a pool's payouts, give --income all")
 }
 
 // classify returns the kind of row i, with a reason if it is not income. amount is nil if it is unreadable. An

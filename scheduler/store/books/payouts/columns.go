@@ -185,7 +185,7 @@ func (p *fileReader) findAmountColumn(r tabular.Roles) error {
 	case len(found) == 0 && len(p.NumberColumns(r)) == 0:
 		return workload.Errorf(workload.Invalid, "%s: no column has a readable amount", p.RowLocation(0)).Hint("write the amount as a number, such as 0.005")
 	case len(found) == 0:
-		return workload.Errorf(workload.Invalid, "%s: which column has the coins that came in? None is called amount, value or the like", p.HeaderLocation()).Hint("--amount COLUMN; there are %s", tabular.JoinNames(p.ColumnNames(p.NumberColumns(r))))
+		return workload.Errorf(workload.Invalid, "%s: which column has the coins that came in? None is called amount, value or the like", p.HeaderLocation()).Hint("name the column with --amount COLUMN; the file has %s", tabular.JoinNames(p.ColumnNames(p.NumberColumns(r))))
 	default:
 		return workload.Errorf(workload.Invalid, "%s: several columns may be the coins that came in", p.HeaderLocation()).Hint("--amount COLUMN; it is one of %s", tabular.JoinNames(p.ColumnNames(found)))
 	}

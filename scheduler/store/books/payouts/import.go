@@ -186,7 +186,7 @@ func (in *importer) legalEntity() (string, error) {
 	case 1:
 		return all[0], nil
 	}
-	return "", workload.Errorf(workload.Invalid, "whose coins are they? The sites have several legal entities").Hint("--entity NAME, of %q", all)
+	return "", workload.Errorf(workload.Invalid, "the owner of the coins is unclear: the sites have several legal entities").Hint("give --entity with one of %q", all)
 }
 
 // assignOwner sets the file, entity, pool and wallet of a payment.

@@ -80,7 +80,7 @@ func readTable(name string, data []byte, encoding string, selection *tabular.Opt
 		return nil, err
 	}
 	if in.PossibleEncodings != "" { // A wrong guess would change the name of a worker or wallet.
-		return nil, workload.Errorf(workload.Invalid, "%s: its letters may be in %s", name, in.PossibleEncodings).Hint("name the file's encoding with --encoding, or save the file as CSV UTF-8")
+		return nil, workload.Errorf(workload.Invalid, "%s: the encoding is unclear, and may be %s", name, in.PossibleEncodings).Hint("name the file's encoding with --encoding, or save the file as CSV UTF-8")
 	}
 	head := strings.TrimLeft(in.Body[:min(len(in.Body), 4096)], " \t\r\n")
 	var t *tabular.Table

@@ -126,7 +126,7 @@ func (p *fileReader) noteSkipped(rows []*row) error {
 		}
 	}
 	if !slices.ContainsFunc(rows, func(r *row) bool { return r.kind != "" }) {
-		return workload.Errorf(workload.Invalid, "%s: no row is of mined coins that came in; found %s", p.HeaderLocation(), formatCounts(reasons)).
+		return workload.Errorf(workload.Invalid, "%s: no row records received mining revenue; found %s", p.HeaderLocation(), formatCounts(reasons)).
 			Hint("--income WORD takes the rows with that word; --amount names the column of the amounts")
 	}
 	if skipped > 0 {
@@ -245,5 +245,5 @@ func (p *fileReader) paymentsOf(r *row, at workload.Instant) ([]ledger.Payment, 
 }
 
 func (p *fileReader) amountError(r *row) error {
-	return p.RowError(r.index, fmt.Errorf("%q is no amount of coins that can be booked", tabular.Cell(p.Rows[r.index], p.amountColumn)))
+	return p.RowError(r.index, fmt.Errorf("%q is not an amount of coins that can be booked", tabular.Cell(p.Rows[r.index], p.amountColumn)))
 }

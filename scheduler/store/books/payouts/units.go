@@ -136,7 +136,7 @@ func (p *fileReader) coinOf(i int) (workload.CoinName, error) {
 		return "", workload.Errorf(workload.Invalid, "%s: %q is not in %s, as its column says", p.RowLocation(i), tabular.Cell(p.Rows[i], p.amountColumn), p.headerCoin).Hint("correct the line")
 	}
 	if p.opts.Coin != "" && coin != "" && !strings.EqualFold(coin, p.opts.Coin) {
-		return "", workload.Errorf(workload.Invalid, "%s is of %s, not of %s", p.RowLocation(i), coin, p.opts.Coin).Hint("leave --coin away, or pick rows with --where")
+		return "", workload.Errorf(workload.Invalid, "%s is of %s, not of %s", p.RowLocation(i), coin, p.opts.Coin).Hint("omit --coin, or pick rows with --where")
 	}
 	coin = strings.ToUpper(cmp.Or(coin, p.opts.Coin))
 	if coin == "" {

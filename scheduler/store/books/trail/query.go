@@ -90,13 +90,13 @@ func (t *Trail) Distinct(ctx context.Context, column Column, q Query) (names []s
 	where, values := q.condition()
 	rows, err := t.DB.QueryContext(ctx, "SELECT DISTINCT "+string(column)+" FROM entries"+where, values...)
 	if err != nil {
-		return nil, fmt.Errorf("reading the trail of changes: %w", err)
+		return nil, fmt.Errorf("reading the audit log: %w", err)
 	}
 	defer rows.Close()
 	for rows.Next() {
 		var name string
 		if err := rows.Scan(&name); err != nil {
-			return nil, fmt.Errorf("reading the trail of changes: %w", err)
+			return nil, fmt.Errorf("reading the audit log: %w", err)
 		}
 		names = append(names, name)
 	}
@@ -126,17 +126,17 @@ const columns = "entry, part, at, actor, origin, client, what, kind, name, field
 func (t *Trail) each(ctx context.Context, text string, values []any, do func(audit.Entry) error) error {
 	rows, err := t.DB.QueryContext(ctx, text, values...)
 	if err != nil {
-		return fmt.Errorf("reading the trail of changes: %w", err)
+		return fmt.Errorf("reading the audit log: %w", err)
 	}
 	defer rows.Close()
 	for rows.Next() {
 		var e audit.Entry
 		var fields string
 		if err := rows.Scan(&e.Index, &e.Part, &e.At, &e.Actor, &e.From, &e.Client, &e.What, &e.Kind, &e.Name, &fields, &e.Why, &e.Document, &e.Tenant); err != nil {
-			return fmt.Errorf("reading the trail of changes: %w", err)
+			return fmt.Errorf("reading the audit log: %w", err)
 		}
 		if err := json.Unmarshal([]byte(fields), &e.Fields); err != nil {
-			return fmt.Errorf("reading the trail of changes, entry %d: %w", e.Index, err)
+			return fmt.Errorf("reading the audit log, entry %d: %w", e.Index, err)
 		}
 		if err := do(e); err != nil {
 			return err
