@@ -24,7 +24,7 @@ func TestTendDevices(t *testing.T) {
 		{&sluicev1.TendDevicesRequest{Devices: []string{"n01/0", "n01/1", "n02/0"}, Action: "locate"}, 0, "", 2},
 		{&sluicev1.TendDevicesRequest{Devices: []string{"n01/0"}, Action: "reboot", Because: "hangs"}, 0, "", 1},
 		{&sluicev1.TendDevicesRequest{Devices: []string{"n01/0"}, Action: "explode"}, workload.Invalid, "not one of locate, dark, reboot", 0},
-		{&sluicev1.TendDevicesRequest{Action: "locate"}, workload.Invalid, "names 0", 0},
+		{&sluicev1.TendDevicesRequest{Action: "locate"}, workload.Invalid, "got 0", 0},
 		{&sluicev1.TendDevicesRequest{Devices: []string{"n01/0", "n99/0"}, Action: "locate"}, workload.NotFound, "n99/0", 0},
 	} {
 		before := len(f.visits)

@@ -103,7 +103,7 @@ func TestPastMakesWholeBooks(t *testing.T) {
 	if got := len(s.Targets["ai-share"].Days); got != days {
 		t.Errorf("the target has %d past days, want %d", got, days)
 	}
-	if got := s.Services[chat].YAML; got != chatDocument {
+	if got := s.Services[chat].YAML.String(); got != chatDocument {
 		t.Errorf("the service has the document %q, want %q", got, chatDocument)
 	}
 	weak, healthy := s.Devices.At("a01/3"), s.Devices.At("a01/0")

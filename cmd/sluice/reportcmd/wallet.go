@@ -28,7 +28,7 @@ func WalletCommand(a *command.App) *cobra.Command {
 	cmd := command.Noun("wallet", "Sign the wallets that miners pay, with a key that no server has", walletKeygenCommand(a), walletSignCommand(a), walletVerifyCommand(a))
 	cmd.Long = "Sign the wallets that miners pay, with a key that no server has.\n\n" +
 		"Once the Cluster document names a payout key, nodes mine only for wallets that\n" +
-		"this key has signed, whatever a server orders. Keep the private key on a separate\n" +
+		"this key has signed, whatever a server says. Keep the private key on a separate\n" +
 		"machine. There, give sign the policy as a file from `sluice policy get -o yaml`."
 	a.AddRemoteFlags(cmd)
 	return cmd
