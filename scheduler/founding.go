@@ -31,7 +31,7 @@ func (c Config) founds() bool { return c.Bootstrap && !raftlog.HasState(cluster.
 
 // checkFounding refuses to found a cluster over the marks of another. It writes nothing.
 func (c Config) checkFounding() error {
-	const wayBack = "mount the data directory; if it is lost, join the other servers (docs/admin/recovery.md#a-server-comes-back) or restore a backup (docs/admin/restore-from-backup.md)"
+	const wayBack = "mount the data directory; if it is lost, join the other servers (docs/admin/backup-and-recovery.md#a-server-comes-back) or restore a backup (docs/admin/backup-and-recovery.md#all-servers-are-gone)"
 	id, err := identity.ClusterIDIn(cmp.Or(c.CADir, filepath.Join(c.Dir, "ca")))
 	if err != nil {
 		return err

@@ -86,7 +86,7 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 	}
 	if up := listening(ctx, others); inPlace && len(up) > len(f.State.Servers)/2 {
 		return r, workload.Errorf(workload.Conflict, "servers of the old cluster run at %s, and would end when they meet the restored one", strings.Join(up, ", ")).
-			Hint("stop them first; or let this server join them again: docs/admin/recovery.md#a-server-comes-back")
+			Hint("stop them first; or let this server join them again: docs/admin/backup-and-recovery.md#a-server-comes-back")
 	}
 	noted := state.DeedNoted{What: "restored", Why: fmt.Sprintf("%s; the backup's SHA-256 is %s", lastKept(f.Index, f), f.SHA256)}
 	code := codestore.Stopped(o.Dir)

@@ -108,7 +108,7 @@ groups:
         annotations:
           summary: 'No backup for two days'
           description: 'The newest is {{ $value | humanizeDuration }} old.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#backups
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/backup-and-recovery.md#backups
       - alert: SluiceBackupFailing
         expr: 'max(last_over_time(sluice_backup_failing[1m])) == 1'
         for: 30m
@@ -116,7 +116,7 @@ groups:
         annotations:
           summary: 'The scheduled backup fails'
           description: '`sluice doctor` says why.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#backups
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/backup-and-recovery.md#backups
       - alert: SluiceVersionsDiffer
         expr: 'count(count by (version) (sluice_build_info)) > 1'
         for: 6h
@@ -134,7 +134,7 @@ groups:
         annotations:
           summary: '{{ $value }} places draw more than they may'
           description: 'A cap, a calendar or a call of the grid is not kept. The page Incidents names the place and the devices.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#the-grid-calls
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/power/curtailment.md#curtail-now
       - alert: SluiceDisobedientDevices
         expr: 'max(last_over_time(sluice_incidents{kind="does-not-obey"}[1m])) > 0'
         for: 5m

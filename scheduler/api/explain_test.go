@@ -78,7 +78,7 @@ func TestVerdicts(t *testing.T) {
 	f, op = working(t)
 	f.apply("kind: Tariff\nname: flat\ncurrency: USD\nbands: [{price: 0.9 USD/kWh}]")
 	f.work()
-	verdict("n01/0 is parked, which costs 0.021 USD/h. Power is too dear: mining KAS would lose")
+	verdict("n01/0 is parked, which costs 0.021 USD/h. Power is too expensive: mining KAS would lose")
 }
 
 // TestExplainFollowsTheView explains what is, although the newest decision was

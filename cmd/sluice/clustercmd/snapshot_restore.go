@@ -40,7 +40,7 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 			"If FILE is a folder or bucket, the command restores this cluster's newest backup\n" +
 			"there.\n" + placeHelp + "\n\n" +
 			"--servers sets up a blank machine as the first server of that list, and copies\n" +
-			"the certificate authority from --ca-dir. See docs/admin/restore-from-backup.md.\n\n" +
+			"the certificate authority from --ca-dir. See docs/admin/backup-and-recovery.md#all-servers-are-gone.\n\n" +
 			"--data-dir only makes that directory. Put the old cluster's ca directory into it\n" +
 			"first, or every node must enrol again. If DIR belongs to this machine's server,\n" +
 			"that server's settings give the name and address, and the cluster's own etcd is\n" +
@@ -59,7 +59,7 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 			case o.newAuthority:
 				return cli.Usagef("--new-authority needs --servers").Hint("after a restore with --data-dir, the server's --bootstrap creates a certificate authority")
 			case o.Dir == "":
-				return cli.Usagef("%s: --data-dir is missing", cmd.CommandPath()).Hint("on a blank machine, give --servers instead: docs/admin/restore-from-backup.md")
+				return cli.Usagef("%s: --data-dir is missing", cmd.CommandPath()).Hint("on a blank machine, give --servers instead: docs/admin/backup-and-recovery.md#all-servers-are-gone")
 			}
 			return o.intoDirectory(cmd, a, args[0])
 		},

@@ -126,7 +126,7 @@ func (m Machine) checkNotServer() error {
 	set, err := m.Settings(ServerSettings)
 	if id := set[clusterIDKey]; id != "" {
 		return workload.Errorf(workload.Conflict, "this machine was set up for the cluster with id %s, and %s has none of its data", id, ServerData).
-			Hint("mount that directory, or join the other servers: docs/admin/recovery.md#a-server-comes-back; for a new cluster, take %s out of %s", clusterIDKey, ServerSettings)
+			Hint("mount that directory, or join the other servers: docs/admin/backup-and-recovery.md#a-server-comes-back; for a new cluster, take %s out of %s", clusterIDKey, ServerSettings)
 	}
 	return err
 }

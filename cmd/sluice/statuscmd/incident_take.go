@@ -21,7 +21,7 @@ func incidentTakeCommand(a *command.App) *cobra.Command {
 		Long: "Become the owner of an incident. Everybody sees your name until the incident ends\n" +
 			"or you drop it. You cannot take another person's incident. Taking your own again\n" +
 			"changes the note.",
-		Example: "  sluice incident take crash-loop/n07/xmrig --note \"new arguments at noon\"",
+		Example: "  sluice incident take crash-loop/n07/xmrig --reason \"new arguments at noon\"",
 		Args:    command.Arguments("KEY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return assignIncident(cmd.Context(), a, func(ctx context.Context, c *client.Client) (*sluicev1.Incident, error) {
@@ -29,7 +29,7 @@ func incidentTakeCommand(a *command.App) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&note, "note", "", "note for your colleagues")
+	cmd.Flags().StringVar(&note, "note", "", "note for your colleagues, shown with the incident")
 	return cmd
 }
 

@@ -94,7 +94,7 @@ max: 60%
 		For: "A temporary rule that a person sets: devices park, mine, run AI jobs, draw less, or keep their use. " +
 			"`sluice gpu park`, `sluice site curtail` and `sluice cluster freeze` write these.",
 		Name: "its name, which is shown beside every device that it touches",
-		See:  "admin/troubleshooting.md",
+		See:  "fleet/devices.md",
 		Example: `kind: Override
 name: grid-call
 scope: {site: hall-1}
@@ -104,7 +104,7 @@ reason: call from the grid operator
 `},
 	KindShadow: {
 		For:  "A trial policy that changes nothing. The leader decides every hour under it too, and sluice plan shadow shows the money that it would have earned. There is one at most.",
-		See:  "finance/forecasts-and-reservations.md",
+		See:  "finance/targets.md",
 		Name: "its name",
 		Example: `kind: Shadow
 name: no-noon

@@ -82,7 +82,7 @@ func (t tokenStore) Waiting() error {
 	}
 	if !t.group.Started() {
 		return workload.Errorf(workload.Unavailable, "this server has just started and does not know the newest state yet").
-			Hint("try again, or another server; while no server leads: docs/admin/recovery.md")
+			Hint("try again, or another server; while no server leads: docs/admin/backup-and-recovery.md#most-servers-are-gone")
 	}
 	return t.group.Aside()
 }

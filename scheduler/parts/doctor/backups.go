@@ -38,7 +38,7 @@ func (c Checkup) checkBackups(m *sluicev1.GetMembersResponse, now time.Time) {
 		maxAge = 2 * time.Duration(intervalMs) * time.Millisecond
 	}
 	age := now.Sub(time.UnixMilli(newest))
-	const backupAdvice = "sluice cluster snapshot save FILE; --backup-to on the servers turns on automatic backups: docs/admin/troubleshooting.md#backups"
+	const backupAdvice = "sluice cluster snapshot save FILE; --backup-to on the servers turns on automatic backups: docs/admin/backup-and-recovery.md#backups"
 	switch {
 	case !reported:
 	case newest == 0 && destination == "":

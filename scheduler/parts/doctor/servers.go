@@ -63,7 +63,7 @@ func (c Checkup) CheckServers(m *sluicev1.GetMembersResponse) {
 	up, voters := Quorum(m)
 	switch {
 	case Leader(m) == nil:
-		c.Fail("leader", fmt.Sprintf("start servers until %d of the %d voters reach one another; if that many are not left: docs/admin/recovery.md", voters/2+1, voters), "no leader; %d of %d voters can be reached", up, voters)
+		c.Fail("leader", fmt.Sprintf("start servers until %d of the %d voters reach one another; if that many are not left: docs/admin/backup-and-recovery.md#most-servers-are-gone", voters/2+1, voters), "no leader; %d of %d voters can be reached", up, voters)
 	case up < voters:
 		c.Warn("leader", "start the others, or sluice cluster remove those that are gone for good", "%s in term %d; %d of %d voters can be reached, %d must be", m.GetLeader(), m.GetTerm(), up, voters, voters/2+1)
 	default:

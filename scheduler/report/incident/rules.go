@@ -20,7 +20,7 @@ func (l *list) findLostServers() {
 	if l.Leader == "" {
 		l.add(Incident{Key: key(NoLeader), Kind: NoLeader, Code: "NO_LEADER", What: "servers", Cost: Unpriced,
 			Text: "No server leads: nothing is decided, and nodes follow their last orders",
-			Next: "start servers until a majority of them reach one another; if most are gone for good: docs/admin/recovery.md", Step: nextstep.Shell("sluice doctor")})
+			Next: "start servers until a majority of them reach one another; if most are gone for good: docs/admin/backup-and-recovery.md#most-servers-are-gone", Step: nextstep.Shell("sluice doctor")})
 	}
 	for _, id := range l.Lost {
 		l.add(Incident{Key: key(ServerLost, id), Kind: ServerLost, Code: "SERVER_LOST", What: id, Text: "Server " + id + " is unreachable",

@@ -163,5 +163,5 @@ func dismissal(dir, id string) error {
 
 func errDismissed(id, why string) error {
 	return workload.Errorf(workload.Denied, "server %s is out of the cluster: %s", id, why).
-		Hint("switch it off: systemctl disable --now sluice-server; or let it join again with a token from `sluice token server %s`: docs/admin/recovery.md#a-server-comes-back", id)
+		Hint("switch it off: systemctl disable --now sluice-server; or let it join again with a token from `sluice token server %s`: docs/admin/backup-and-recovery.md#a-server-comes-back", id)
 }

@@ -1,6 +1,6 @@
 import { useCallback, useMemo, useState } from 'react';
-import { useSearch } from '@tanstack/react-router';
-import { useCaller, useFleet, useIncidents, useMoney, usePast, usePlaceMoney, usePower, useStatus } from '../api/queries';
+import { Link, useSearch } from '@tanstack/react-router';
+import { useCaller, useFleet, useIncidents, useMoney, useNodes, usePast, usePlaceMoney, usePower, useStatus } from '../api/queries';
 import { type FleetRow, PlaceMoney, type Status } from '../api/types';
 import { moneyWithin } from '../fmt/books';
 import { at } from '../fmt/incident';
@@ -18,6 +18,7 @@ import { Kpis } from '../parts/Kpis';
 import { Act } from '../parts/Layer';
 import { MoneyCard } from '../parts/MoneyCard';
 import { Needs } from '../parts/Needs';
+import { NodeState } from '../parts/NodeState';
 import { PlaceOverride } from '../parts/Override';
 import type { FleetSearch } from '../parts/search';
 import { ShareCard } from '../parts/ShareCard';
@@ -46,6 +47,11 @@ export function Overview() {
   );
 }
 
+function NodeLine({ id }: { id: string }) {
+  const node = useNodes().data?.find((n) => n.id === id);
+  return node ? <><NodeState node={node} /><Link className="lnk" to="/nodes/$id" params={{ id }}>Open node {id}</Link></> : null;
+}
+
 function Place({ all, earns, scope, s }: { all: FleetRow[]; earns: PlaceMoney; scope: string; s: Status }) {
   const search: FleetSearch = useSearch({ from: '/' });
   const go = useGo<FleetSearch>();
@@ -70,11 +76,13 @@ function Place({ all, earns, scope, s }: { all: FleetRow[]; earns: PlaceMoney; s
   const past = usePast(hours, scope, search.open ?? '', list);
   const broken = incidents.data?.incidents.filter((i) => at(i, scope));
   const needs = <Needs list={broken} elsewhere={(incidents.data?.incidents.length ?? 0) - (broken?.length ?? 0)} currency={s.currency} />;
+  const node = scope.split('/').at(3);
   const odd = (k: string) => countOf(list.filter((r) => r.use === k));
   return (
     <div className="main">
       <div className="hd">
         <h1>{scope ? scope.split('/').join(' / ') : 'All sites'}</h1>
+        {node ? <NodeLine id={node} /> : null}
         {odd('unknown') ? <span className="badge warn">{odd('unknown')} unknown</span> : null}
         {odd('quarantined') ? <span className="badge bad">{odd('quarantined')} quarantined</span> : null}
         <span className="grow" />

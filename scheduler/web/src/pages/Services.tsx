@@ -13,6 +13,7 @@ import { Card, Code, Fail, Pending, State } from '../parts/bits';
 import { Loading } from '../parts/known';
 import { Act } from '../parts/Layer';
 import { CreateService, ServiceActions } from '../parts/ServiceDialogs';
+import { TrendCard } from '../parts/TrendCard';
 
 const newestChanges = 3;
 
@@ -99,6 +100,7 @@ function Details({ of, now, zone }: { of: Service; now: number; zone: string }) 
           </div>
         ) : <p className="note">No replica waits or runs.</p>}
       </Card>
+      {s.withheld ? null : <TrendCard of={{ service: s.name, tenant: s.tenant }} zone={zone} />}
       <Card title={`Changes of ${s.name}`} sub="the newest first" asks="services" command={`sluice explain service ${id}`}>
         {s.changes.length ? (
           <div className="scroll">

@@ -20,6 +20,7 @@ import { LossCard } from '../parts/LossCard';
 import { ActionButton, StepControl } from '../parts/NextSteps';
 import { Pulls } from '../parts/Pulls';
 import { SubmitJob } from '../parts/SubmitJob';
+import { TrendCard } from '../parts/TrendCard';
 
 const over = ['succeeded', 'failed', 'cancelled'];
 
@@ -66,6 +67,7 @@ export function WhyJob() {
         <div className="stackv">
           {curve ? <LossCard id={j.id} curve={curve} /> : null}
           {own && j.attempts.length ? <LogView key={j.id} id={j.id} attempts={j.attempts} /> : null}
+          {own && j.attempts.length ? <TrendCard of={{ job: j.id }} zone={zone} /> : null}
           <Attempts job={j} now={now} zone={zone} />
         </div>
         <div className="stackv">

@@ -71,7 +71,7 @@ function useHits(text: string) {
     ...best(places.data, (parts) => [parts.at(-1) ?? '', parts.join('/')]).map((parts): Hit => ({ kind: ['site', 'hall', 'rack'][parts.length - 1], name: parts.join(' / '), go: { to: '/', search: { scope: parts.join('/') } } })),
     ...(asked === text ? jobs.data ?? [] : []).map((j): Hit => ({ kind: 'job', name: `${j.id} ${j.name}`, about: `${phaseText(j.phase)}, ${j.tenant}`, go: { to: '/why/job/$id', params: { id: j.id } } })),
     ...best(devices.data, (g) => [g.id, g.address, g.address.replace(/:\d+$/, ''), g.mac, g.uuid, g.model]).map((g): Hit => ({ kind: 'device', name: g.id, about: [g.model, g.address, g.mac].filter(Boolean).join(', '), go: { to: '/why/gpu/$', params: { _splat: g.id } } })),
-    ...best(nodes.data, (n) => [n.id, n.address]).map((n): Hit => ({ kind: 'node', name: n.id, about: [n.state, n.address].filter(Boolean).join(', '), go: { to: '/', search: { scope: [n.site, n.hall, n.rack, n.id].map((p) => p || '-').join('/') } } })),
+    ...best(nodes.data, (n) => [n.id, n.address]).map((n): Hit => ({ kind: 'node', name: n.id, about: [n.state, n.address].filter(Boolean).join(', '), go: { to: '/nodes/$id', params: { id: n.id } } })),
     ...best(documents.data, (d) => [keyOf(d), d.name]).map((d): Hit => ({ kind: 'document', name: keyOf(d), go: { to: '/policies', search: { doc: keyOf(d) } } })),
     ...people(owners.data).map((person): Hit => ({ kind: 'person', name: person, about: 'jobs', go: { to: '/jobs', search: { person } } })),
     ...people(actors.data).map((person): Hit => ({ kind: 'person', name: person, about: 'changes', go: { to: '/changes', search: { person } } })),
