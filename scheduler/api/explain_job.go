@@ -58,7 +58,7 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 	}
 	x.Reasons[0] = withSince(x.Reasons[0], j)
 	for _, why := range x.Reasons {
-		m.Reasons = append(m.Reasons, reason(why, currency))
+		m.Reasons = append(m.Reasons, reasonWithoutWait(why, currency))
 	}
 	because := x.Reasons[0].Sentence(currency)
 	if x.Reasons[0].Code == workload.CodePrice && x.Tried && x.BreakEvenBid >= 0 {
@@ -85,6 +85,15 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 	}
 	setJobSteps(ctx, v, m, steps...)
 	return m, nil
+}
+
+// reasonWithoutWait keeps the time waited as a figure, but leaves it out of the sentence. That time dates from the
+// last decision and spans all attempts, so it would contradict the verdict.
+func reasonWithoutWait(why workload.Reason, currency string) *sluicev1.Reason {
+	m, waited := reason(why, currency), workload.FigWaited.Of(0).Name
+	why.Figures = slices.DeleteFunc(slices.Clone(why.Figures), func(f workload.Figure) bool { return f.Name == waited })
+	m.Text = reason(why, currency).Text
+	return m
 }
 
 // explainDecided asks the decision what a job waits on and what bid would start

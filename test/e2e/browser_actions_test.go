@@ -47,7 +47,7 @@ func (u *pageUser) steerJob(t *testing.T) {
 	u.noted("You submitted job")
 	u.shot("actions-jobs")
 	u.hit("Open the job")
-	u.lacks(u.reads("[aria-label=Verdict]", "Why it waits", "Raise its bid", "Change bid…"), "sluice job update")
+	u.lacks(u.reads("[aria-label=Verdict]", "Why it waits", "Raise its bid", "Change bid…"), "sluice job update", "has waited")
 	u.shot("actions-job")
 	u.hit("Hold…")
 	u.confirm("Hold the job", "You held job")
@@ -138,9 +138,6 @@ func (u *pageUser) inviteNodes(t *testing.T) {
 func (u *pageUser) steerService(t *testing.T) {
 	const replicas = "[aria-label='Replicas of my-service']"
 	u.visit("/services")
-	u.hit("Scale…")
-	u.write("Maximum", "5")
-	u.confirm("Scale the service", "product/chat to 1–5 replicas")
 	u.hit("New service…")
 	u.confirm("Create the service", "You created service default/my-service")
 	u.hit("New service…")

@@ -41,7 +41,9 @@ export const useProbe = () => useQuery({
 export const useTenants = (enabled: boolean) =>
   useQuery({ queryKey: ['tenants'], queryFn: ({ signal }) => api.jobs({ all: true, counts: true, limit: 1 }, signal).then((r) => Object.keys(r.tenants).sort()), enabled, refetchInterval: 60e3 });
 export const useNodes = () => useQuery({ queryKey: ['nodes'], queryFn: ({ signal }) => api.nodes(signal) });
-export const useNodeDevices = (node: string) => useQuery({ queryKey: ['nodes', node], queryFn: ({ signal }) => api.gpus(signal, node) });
+/** Draws and temperatures change without an event. */
+export const useNodeDevices = (node: string) =>
+  useQuery({ queryKey: ['nodes', node], queryFn: ({ signal }) => api.gpus(signal, node), refetchInterval: 10e3 });
 /** Ten thousand devices are megabytes: their page asks by the clock, not at each event. */
 export const useDevices = () => useQuery({ queryKey: ['devices'], queryFn: ({ signal }) => api.gpus(signal), refetchInterval: (q) => ((q.state.data?.length ?? 0) > 2000 ? 30e3 : 10e3) });
 export const useFleet = (nodes: string[]) => useQuery(fleet(nodes));

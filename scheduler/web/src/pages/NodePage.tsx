@@ -27,6 +27,7 @@ export function NodePage() {
   const node = nodes.data.find((n) => n.id === id);
   if (!node) return <div className="main"><h1>There is no node {id}</h1><Link className="lnk" to="/nodes">Open the nodes</Link></div>;
   const refused = barredAt(caller, 'DrainNodes', [node.site]);
+  const empty = node.maintenance.state === 'drained';
   const closed = node.maintenance.state !== '';
   return (
     <div className="main">
@@ -36,7 +37,7 @@ export function NodePage() {
         <NodeState node={node} />
         {node.sim ? <span className="badge line">simulated</span> : null}
         <span className="grow" />
-        {closed && refused ? null : <ActionButton action="drain-node" target={id} barred={refused} />}
+        {closed && refused ? null : <ActionButton action={empty ? 'reboot-node' : 'drain-node'} target={id} barred={refused} />}
         {closed ? <ActionButton action="resume-node" target={id} barred={refused} /> : null}
       </div>
       <Facts node={node} />

@@ -8,7 +8,7 @@ import { when } from '../fmt/time';
 import { zoneOf } from '../fmt/zone';
 import { useLayer } from '../parts/address';
 import { Attempts } from '../parts/Attempts';
-import { Pending, State } from '../parts/bits';
+import { Code, Pending, State } from '../parts/bits';
 import { Decision } from '../parts/Decision';
 import { Reasons, Ways } from '../parts/JobCard';
 import { JobKpis } from '../parts/JobKpis';
@@ -38,6 +38,7 @@ export function WhyJob() {
   if (!q.data || !status.data) return <Pending error={q.error} />;
   const e = q.data;
   const j = e.job;
+  const waits = live && j.phase !== 'active';
   const now = status.data.market_ms;
   const first = j.attempts[j.attempts.length - 1]?.devices[0] ?? '';
   const site = nodes.data?.find((n) => first.startsWith(n.id + '/'))?.site ?? '';
@@ -48,7 +49,7 @@ export function WhyJob() {
       <div className="hd">
         <h1>Job {j.id} {j.name}</h1>
         <State>{phaseText(j.phase)}</State>
-        {live && j.phase !== 'active' ? null : <span className="sm mut">{live ? 'for' : 'after'} {since(j, now)}</span>}
+        {waits ? null : <span className="sm mut">{live ? 'for' : 'after'} {since(j, now)}</span>}
         {j.held && j.phase === 'active' ? <State>held after this attempt</State> : null}
         <span className="grow" />
         {own && j.spec_yaml ? <Act barred={submitting} onClick={() => ask('again')}>Run again…</Act> : null}
@@ -70,7 +71,7 @@ export function WhyJob() {
         </div>
         <div className="stackv">
           <section className="card" aria-label="Verdict">
-            <p className="verdict">{trueMinus(e.verdict)}</p>
+            <p className="verdict">{trueMinus(e.verdict)} {waits ? <Code>{e.reasons.at(0)?.code ?? ''}</Code> : null}</p>
             <div className="pad">
               <Pulls pulls={j.pulls} />
               <Reasons e={e} />

@@ -12,15 +12,17 @@ const waiting = ['queued', 'waiting', 'held'];
 /** Reasons says why it waits or runs, with what a bid would change. */
 export function Reasons({ e }: { e: JobExplanation }) {
   const waits = waiting.includes(e.job.phase);
+  const showsBid = e.job.phase === 'queued' && !e.job.withheld;
+  const further = waits ? e.reasons.slice(1) : e.reasons; // The verdict of a waiting job gives its first reason.
   return (
     <>
-      {e.reasons.length ? (
+      {further.length || showsBid ? (
         <>
           <h2 className="sub" style={{ marginTop: 8 }}>{waits ? 'Why it waits' : 'Why'}</h2>
-          {e.reasons.map((r, i) => <p key={i} style={{ marginTop: 3 }}><Why reason={r} /></p>)}
+          {further.map((r, i) => <p key={i} style={{ marginTop: 3 }}><Why reason={r} /></p>)}
         </>
       ) : null}
-      {e.job.phase === 'queued' && !e.job.withheld ? (
+      {showsBid ? (
         <p className="sec" style={{ marginTop: 6 }}>
           {e.bid_unknown ? `Sluice has not tried which bid would start it; it bids ${perGpuHour(e.job.bid_micro_per_hour, e.currency)}.`
             : e.break_even_bid < 0 ? `No bid helps; it bids ${perGpuHour(e.job.bid_micro_per_hour, e.currency)}.`
