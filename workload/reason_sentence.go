@@ -269,11 +269,6 @@ func SpanInWords(d time.Duration) string {
 	return text
 }
 
-// EarnsInWords says "earns 0.33 USD/h" or "loses 0.02 USD/h".
-func EarnsInWords(net Rate, currency string) string {
-	return signed("earns ", "loses ", int64(net), currency)
-}
-
 // WouldEarnInWords says "would earn 0.33 USD/h" or "would lose 0.02 USD/h".
 func WouldEarnInWords(net Rate, currency string) string {
 	return signed("would earn ", "would lose ", int64(net), currency)

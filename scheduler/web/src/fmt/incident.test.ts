@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { complete } from '../api/normal';
 import { Incident } from '../api/types';
-import { at, chosen, pathOf, sorts, total } from './incident';
+import { at, chosen, pathOf, sorts } from './incident';
 
 const make = (i: Partial<Incident>): Incident => ({ ...complete(Incident, {}), cost_micro_per_hour: -1, ...i });
 const node = make({ key: 'n', site: 'a', rack: 'r1', node: 'n07', cost_micro_per_hour: 5 });
@@ -14,10 +14,9 @@ describe('incidents', () => {
     const seen = (scope: string) => [node, site, feed].filter((i) => at(i, scope)).map((i) => i.key).join('');
     expect([seen(''), seen('a'), seen('a/-/r1/n07'), seen('a/-/r1/n08'), seen('b')]).toEqual(['nsf', 'ns', 'ns', 's', '']);
   });
-  it('are chosen by who has them, and summed as far as they can be priced', () => {
+  it('are chosen by who has them, and grouped by kind', () => {
     const keys = (q: Parameters<typeof chosen>[1]) => chosen([node, site, feed], q, 'ann').map((i) => i.key).join('');
     expect([keys({}), keys({ show: 'free' }), keys({ show: 'mine' }), keys({ show: 'critical' }), keys({ scope: 'a', show: 'free' })]).toEqual(['nsf', 'nf', 's', 's', 'n']);
     expect(sorts([make({ kind: 'a', key: '1' }), make({ kind: 'b' }), make({ kind: 'a', key: '2' })]).map((s) => [s.kind, s.first.key, s.count])).toEqual([['a', '1', 2], ['b', '', 1]]);
-    expect(total([node, site, feed])).toEqual({ cost: 5, unpriced: 1 });
   });
 });

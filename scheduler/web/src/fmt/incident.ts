@@ -41,8 +41,3 @@ export function sorts(list: Incident[]): Sort[] {
   }
   return [...of.values()];
 }
-
-/** total adds up what is known of the costs, and counts what is not. */
-export const total = (list: Incident[]): { cost: number; unpriced: number } => ({
-  cost: list.reduce((a, i) => a + Math.max(0, i.cost_micro_per_hour), 0), unpriced: list.filter((i) => i.cost_micro_per_hour < 0).length,
-});

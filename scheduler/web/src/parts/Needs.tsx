@@ -1,7 +1,7 @@
 import { Link } from '@tanstack/react-router';
-import { useProposals } from '../api/queries';
+import { useIncidents, useProposals } from '../api/queries';
 import type { Incident } from '../api/types';
-import { sorts, total, word } from '../fmt/incident';
+import { sorts, word } from '../fmt/incident';
 import { cents, count } from '../fmt/number';
 import { State } from './bits';
 import { IncidentWhat } from './IncidentWhat';
@@ -14,12 +14,12 @@ export function Needs({ list, elsewhere, currency }: { list: Incident[] | undefi
   const old = useOld('incidents');
   const approvals = useProposals().data?.proposals.filter((p) => p.may_approve).length ?? 0;
   const kinds = sorts(list ?? []);
-  const { cost } = total(list ?? []);
+  const cost = useIncidents().data?.cost_micro_per_hour;
   return (
     <div className="kpi needs" role="group" aria-label="Needs a person">
       <div className="l">Needs a person</div>
       {!list || (old && !list.length) ? <div className="v">–</div>
-        : list.length ? <div className={list[0].severity === 'critical' ? 'v grave' : 'v'}><Link to="/incidents">{count(list.length)} {list.length === 1 ? 'incident' : 'incidents'}</Link>{cost ? <span className="u">{cents(cost)} {currency}/h lost</span> : null}</div>
+        : list.length ? <div className={list[0].severity === 'critical' ? 'v grave' : 'v'}><Link to="/incidents">{count(list.length)} {list.length === 1 ? 'incident' : 'incidents'}</Link>{cost && !elsewhere ? <span className="u">{cents(cost)} {currency}/h lost</span> : null}</div>
         : <div className="v">{approvals ? <Link to="/changes">{count(approvals)} {approvals === 1 ? 'approval' : 'approvals'}</Link> : 'Nothing'}</div>}
       <ul className="s" aria-live="polite">
         {!list ? <li>{old ? 'The incidents are not known.' : 'Asking the server…'}</li> : null}

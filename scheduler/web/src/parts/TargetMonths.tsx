@@ -11,7 +11,7 @@ export function TargetMonths({ name, currency }: { name: string; currency: strin
   const months = useTargetHistory(name, days).data?.months ?? [];
   if (!months.length) return null;
   return (
-    <Card title="Months" sub={name} asks="targets" command={`sluice target history ${name} --by month --days ${days}`}>
+    <Card title="Months" sub={name} asks="targets" command="sluice report targets">
       <ul className="gauges">
         {[...months].reverse().map((m) => <Month key={m.date} month={m} currency={currency} />)}
       </ul>

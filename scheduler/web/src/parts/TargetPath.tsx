@@ -54,7 +54,7 @@ export function TargetPath({ target: t, draft, now, zone, currency }: { target: 
         ) : null}
         {dates.map((d) => <p key={d.date} className="sm"><b>{d.date}</b> <span className="sec">{trueMinus(d.text)}</span></p>)}
         {t.limits.length ? <p className="sm"><span className="badge warn">limited by</span> {t.limits.join(', ')}{t.best_ppm >= 0 ? `; best possible now ${share(t.best_ppm)}` : ''}</p> : null}
-        <div><Command>{`sluice explain target ${t.name}`}</Command><Command>{`sluice target history ${t.name} --days ${days}`}</Command></div>
+        <div><Command>{`sluice explain target ${t.name}`}</Command><Command>sluice report targets</Command></div>
       </div>
     </Card>
   );
