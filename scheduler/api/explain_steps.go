@@ -35,7 +35,11 @@ func mayTakeStep(ctx context.Context, v *state.View, s nextstep.Step) bool {
 		return caller.Operates(v.Nodes.At(workload.NodeID(s.Target)).Site)
 	case nextstep.ReleaseDevice:
 		return caller.Operates(v.Devices.At(workload.DeviceID(s.Target)).Site)
-	case nextstep.RebidJob, nextstep.ResizeJob, nextstep.HoldJob, nextstep.ReleaseJob, nextstep.RequeueJob, nextstep.CancelJob:
+	case nextstep.ReleaseJob:
+		j, err := permitted(ctx, v, identity.Control, s.Target)
+		release := state.JobSteered{Release: true, Rank: applicant{Rights: rights(ctx, v)}.Rank(j.Spec.Tenant)}
+		return err == nil && (!v.Rules().EnforcesLimits() || j.CheckHold(release) == nil)
+	case nextstep.RebidJob, nextstep.ResizeJob, nextstep.HoldJob, nextstep.RequeueJob, nextstep.CancelJob:
 		_, err := permitted(ctx, v, identity.Control, s.Target)
 		return err == nil
 	case nextstep.FetchFiles, nextstep.ShowLog:

@@ -8,17 +8,20 @@ import (
 
 func TestAJobOffersWhatItsStatePermits(t *testing.T) {
 	n := newNeighbours(t)
+	n.apply("{kind: Cluster, name: default, bindings: required, tenantLimits: enforced}")
 	_, answer := n.ask("bob", "POST", "/api/v1/jobs", "{kind: Job, name: steered, gang: {gpus: 1}, run: {command: [x]}}")
 	var job struct{ ID string }
 	if err := json.Unmarshal([]byte(answer), &job); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []struct{ verb, want string }{
-		{"hold", "rebid-job release-job cancel-job"},
-		{"release", "rebid-job hold-job cancel-job"},
-		{"cancel", "requeue-job"},
+	for _, c := range []struct{ who, verb, want string }{
+		{"bob", "hold", "rebid-job release-job cancel-job"},
+		{"bob", "release", "rebid-job hold-job cancel-job"},
+		{"ada", "hold", "rebid-job cancel-job"},
+		{"ada", "release", "rebid-job hold-job cancel-job"},
+		{"bob", "cancel", "requeue-job"},
 	} {
-		n.ask("bob", "POST", "/api/v1/jobs/"+job.ID+"/"+c.verb, "")
+		n.ask(c.who, "POST", "/api/v1/jobs/"+job.ID+"/"+c.verb, "")
 		_, answer := n.ask("bob", "GET", "/api/v1/explain/jobs/"+job.ID, "")
 		var x struct {
 			Actions []struct {
@@ -36,7 +39,7 @@ func TestAJobOffersWhatItsStatePermits(t *testing.T) {
 			}
 		}
 		if got := strings.Join(allowed, " "); got != c.want {
-			t.Errorf("after %s: got %q, want %q", c.verb, got, c.want)
+			t.Errorf("after %s by %s: got %q, want %q", c.verb, c.who, got, c.want)
 		}
 	}
 }

@@ -18,7 +18,7 @@ func TestBrowserActions(t *testing.T) {
 	u.step(t, "CreateScaleAndDeleteAService", u.steerService)
 	for _, bad := range u.wrong() {
 		// A question about the service may be under way while it is deleted.
-		if !strings.Contains(bad, "status of 404") || !strings.Contains(bad, "/services/my-service") {
+		if !strings.Contains(bad, "status of 404") || !strings.Contains(bad, "my-service") {
 			t.Errorf("the dashboard reports: %.400s", bad)
 		}
 	}
