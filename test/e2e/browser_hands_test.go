@@ -83,7 +83,7 @@ func (u *pageUser) details(verb string) {
 	u.t.Helper()
 	u.until("the page stands still", "!document.querySelector('.loading, .asking')")
 	u.point("document.querySelector('.menu > button')")
-	u.hit(verb + " codes and sources")
+	u.point(withText(".menu > :not([hidden]) button", verb+" codes and sources"))
 }
 
 // choose picks an option of a list by its text.
