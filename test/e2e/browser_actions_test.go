@@ -57,6 +57,7 @@ func (u *pageUser) steerJob(t *testing.T) {
 	u.write("Bid in", "9")
 	u.confirm("Change the bid", "now bids 9.00")
 	u.reads("main", "step 42")
+	u.reads("[aria-label=Trends]", "Temperature")
 
 	u.hit("Download files…")
 	u.write("File or folder", "missing")
@@ -153,7 +154,8 @@ func (u *pageUser) steerService(t *testing.T) {
 	u.confirm("Scale the service", "to 2–3 replicas")
 	u.reads(replicas, "2–3 replicas")
 	u.until("the service has two replicas", `document.querySelectorAll("`+replicas+` tbody tr").length === 2`)
-	u.shot("actions-services")
+	u.reads("[aria-label=Trends]", "Replicas")
+	u.checked(t, "actions-services")
 	u.hit("Edit…")
 	u.until("the document has the new numbers", "document.querySelector('[role=dialog] textarea')?.value.includes('{min: 2, max: 3,')")
 	u.confirm("Save the service", "You saved service")

@@ -280,13 +280,13 @@ func (u *pageUser) threeClicks(t *testing.T) {
 			u.point(withText(".devices .name", "n03/0"))
 			u.reads("[role=dialog] .verdict", "USD/h")
 		},
-		"why a job waits": func() { u.point(withText("table.rows a", "3 ")); u.reads("main", "Why it waits") },
+		"why a job waits": func() { u.goTo("Jobs"); u.point(withText("table.rows a", "3 ")); u.reads("main", "Why it waits") },
 		"submit a job":    func() { u.goTo("Jobs"); u.hit("Submit job"); u.reads(".result", "You submitted job") },
 		"park a device": func() {
 			u.goTo("Fleet")
 			u.point("document.querySelectorAll('.devices .tick')[19]")
 			u.hit("Park…")
-			u.fill("Why", "a fan is loud")
+			u.fill("Reason", "a fan is loud")
 			u.until("the order can be given", "document.querySelector('[role=dialog] [type=submit]:not(:disabled)')")
 			u.key(kb.Enter)
 			u.reads(".result", "You parked a01/3.")

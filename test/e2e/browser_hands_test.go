@@ -40,7 +40,7 @@ func (u *pageUser) visitAs(token, path string) {
 
 // withText is the expression for the last element of a kind with a text: dialogs come last.
 func withText(css, text string) string {
-	return fmt.Sprintf("[...document.querySelectorAll(%q)].findLast((e) => e.textContent.trim().startsWith(%q))", css, text)
+	return fmt.Sprintf("[...document.querySelectorAll(%q)].findLast((e) => !e.closest('[hidden]') && e.textContent.trim().startsWith(%q))", css, text)
 }
 
 // point waits until the mouse can reach an element, and clicks it. A click that misses, as the
@@ -83,7 +83,7 @@ func (u *pageUser) details(verb string) {
 	u.t.Helper()
 	u.until("the page stands still", "!document.querySelector('.loading, .asking')")
 	u.point("document.querySelector('.menu > button')")
-	u.point(withText(".menu > :not([hidden]) button", verb+" codes and sources"))
+	u.hit(verb + " codes and sources")
 }
 
 // choose picks an option of a list by its text.

@@ -35,7 +35,7 @@ func (u *pageUser) parkRack(t *testing.T) {
 	u.visit("/")
 	u.point("document.getElementById('tree-demo/tank/r1')")
 	u.hit("Park this rack…")
-	u.write("Why", "new PDU")
+	u.write("Reason", "new PDU")
 	u.hit("Park rack demo / tank / r1")
 	u.reads(".result", "You parked rack demo / tank / r1.")
 	u.tookAtMost(t, 4, "parking a rack")
@@ -94,9 +94,9 @@ func (u *pageUser) gridCall(t *testing.T) {
 	}
 
 	u.reads("[aria-label='Curtailments and proofs']", "Site demo, at most 8.0 kW", "call 4711")
-	u.until("the call is over", "!"+textIn("[aria-label='Curtailments and proofs']")+".includes('to now') && !document.querySelector(\""+callLine+"\")")
-	// An earlier errand's Calendar leaves a call too, if the demo's evening came meanwhile.
-	u.point(`[...document.querySelectorAll("[aria-label='Curtailments and proofs'] li")].find((e) => e.textContent.includes("call 4711"))?.querySelector("button")`)
+	const row = `[...document.querySelectorAll("[aria-label='Curtailments and proofs'] li")].find((e) => e.textContent.includes("call 4711"))`
+	u.until("the call is over", row+"?.textContent.includes('to now') === false && !document.querySelector(\""+callLine+"\")")
+	u.point(row + `?.querySelector("button")`)
 	proof := u.saves("Download the signed proof")
 	for _, want := range []string{key, "call 4711", "signature"} {
 		if !strings.Contains(proof, want) {

@@ -34,7 +34,7 @@ func (p *page) checkPower(t *testing.T, d *demo) {
 	p.fill("At most, kW", "1")
 	p.until("the preview says what would park", "/This moves \\d+ devices/.test(document.querySelector('[role=dialog]').innerText)")
 	const why = `the grid: "now" <b>#7</b>`
-	p.fill("Why", why)
+	p.fill("Reason", why)
 	p.until("the order can be given", "document.querySelector('[role=dialog] [type=submit]:not(:disabled)')")
 	p.shot("power-curtail")
 	if now := d.must("", "policy", "get"); strings.Contains(now, "curtail-") {

@@ -61,7 +61,7 @@ function Table({ title, list, zone, me, market, onPerson }: { title: string; lis
     })}>
       <div className="scroll">
         <table className="rows changes">
-          <thead><tr><th>When{market ? ', real clock' : ''}</th><th>Author</th><th>Change</th><th>Before and after</th><th>Why</th><th><span className="vh">Actions</span></th></tr></thead>
+          <thead><tr><th>When{market ? ', real clock' : ''}</th><th>Author</th><th>Change</th><th>Before and after</th><th>Reason</th><th><span className="vh">Actions</span></th></tr></thead>
           <tbody>{list.map((c) => <Row key={c.id} c={c} zone={zone} barred={barredFrom(me, c.object.split('/')[0])} onPerson={onPerson} />)}</tbody>
         </table>
       </div>

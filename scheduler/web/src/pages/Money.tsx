@@ -219,7 +219,7 @@ function Fall({ books: b, hours, command }: { books: Books; hours: Hours | null 
   return (
     <Card
       title="From revenue to net"
-      sub={b.currency + (others.length ? '; the last bar is the net without Sluice' : '')}
+      sub={b.currency + (others.length ? '; the last bar is the baseline’s net' : '')}
       file={`sluice-money-${b.from}-${b.to}`}
       grid={() => {
         const { head, rows } = pnlGrid([b.total], [], b.currency);

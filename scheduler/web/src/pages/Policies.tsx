@@ -107,7 +107,7 @@ function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string;
         </header>
         <div className="pad stackv">
           <Textarea aria-label="Document as YAML" value={text} disabled={remove} onChange={(e) => edit(e.currentTarget.value)} autosize minRows={16} maxRows={36} spellCheck={false} />
-          <TextInput label="Comment" description="kept with the change" value={comment} onChange={(e) => setComment(e.currentTarget.value)} />
+          <TextInput label="Reason" description="kept with the change" value={comment} onChange={(e) => setComment(e.currentTarget.value)} />
           {draft && !draft.text && !draft.remove ? <p className="failure">The former text held keys, and Sluice keeps no copy of keys. Write the document anew.</p> : null}
           {theirs ? (
             <div className="failure" role="alert">

@@ -140,7 +140,7 @@ function Thresholds({ e }: { e: GpuExplanation }) {
     <div className="fls">
       {gross >= 0 ? (
         <div className="fl">
-          <span className="sm sec">Gross, {e.currency}/h</span>
+          <span className="sm sec">Revenue, {e.currency}/h</span>
           <div className="trk" role="img" aria-label={`now ${money(e.now.gross, 4)}, parks below ${money(gross, 4)}`}><i style={{ left: 0, width: pct(gross, grossEnd) }} /><b style={{ left: pct(e.now.gross, grossEnd) }} /></div>
           <span className="sm"><b>{money(e.now.gross, 4)}</b> <span className="mut">now</span> · parks below <b>{money(gross, 4)}</b></span>
         </div>

@@ -97,7 +97,7 @@ function Tend({ name, chosen, onDone }: Props & { name: Tending }) {
       {able.length && able.length < chosen.length ? <p>The action reaches <b>{devices(able.length)}</b>. The others are not miners on the network.</p> : null}
       {restart ? <p>A miner is away for some minutes, and keeps its settings. Mining now: <b>{devices(able.filter((g) => g.use.startsWith('mining')).length)}</b>.</p> : null}
       {name === 'locate' && able.length ? <p>The light blinks until you switch it off.</p> : null}
-      {restart ? <TextInput label="Why" description="required; Changes shows it" value={reason} onChange={(e) => setReason(e.currentTarget.value)} data-autofocus autoComplete="off" /> : null}
+      {restart ? <TextInput label="Reason" description="required; Changes shows it" value={reason} onChange={(e) => setReason(e.currentTarget.value)} data-autofocus autoComplete="off" /> : null}
     </Ask>
   );
 }

@@ -58,7 +58,7 @@ export function Curtail({ data, status }: { data: Power; status: Status }) {
           <TextInput label="From" placeholder="now, or 17:00" value={fromText} onChange={(e) => setFrom(e.currentTarget.value)} autoComplete="off" error={errorOf('from')} />
           <TextInput label="Until" placeholder="19:00, or 2h" value={untilText} onChange={(e) => setUntil(e.currentTarget.value)} autoComplete="off" error={errorOf('until')} />
         </div>
-        <TextInput label="Why" description="The devices and the proof show this reason." placeholder="grid call" value={reason} onChange={(e) => setReason(e.currentTarget.value)} autoComplete="off" />
+        <TextInput label="Reason" description="The devices and the proof show this reason." placeholder="grid call" value={reason} onChange={(e) => setReason(e.currentTarget.value)} autoComplete="off" />
         <p className="sec">
           {times ? <b>{windowNote(times, now, zone)} </b> : null}
           {z ? `${capital(scopeName(z))} draws ${power(z.now_w)}${z.cap_w >= 0 ? ` of ${power(z.cap_w)}` : ''}. Parking all miners frees ${power(z.shed_w)} within ${range(data.stop_ms)}.` : null}

@@ -8,7 +8,7 @@ import { usePhone } from './bits';
 
 const heads: { name: Column; label: string; num?: boolean; title?: string }[] = [
   { name: 'place', label: 'Place' }, { name: 'device', label: 'Device' }, { name: 'model', label: 'Model' }, { name: 'use', label: 'Use' },
-  { name: 'efficiency', label: 'Efficiency', num: true, title: 'Joules for its work, against its profile' }, { name: 'earns', label: 'Earns', num: true, title: 'Revenue and cost of a kilowatt-hour' },
+  { name: 'efficiency', label: 'Efficiency', num: true, title: 'Joules for its work, against its profile' }, { name: 'earns', label: 'Revenue', num: true, title: 'Revenue and cost of a kilowatt-hour' },
   { name: 'net', label: 'Net', num: true }, { name: 'temperature', label: '°C', num: true }, { name: 'shares', label: 'Shares', num: true, title: 'Accepted, and how many of a hundred were refused' },
   { name: 'watts', label: 'Power', num: true, title: 'At the meter' }, { name: 'loss', label: 'Missed', num: true, title: 'The revenue that its trouble costs in an hour' }, { name: 'trouble', label: 'Trouble' },
 ];

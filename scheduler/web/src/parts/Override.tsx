@@ -42,7 +42,7 @@ export function SetOverride({ subject, scopes, draw, refusal, onDone, children }
           <>
             {limits ? <TextInput label="At most, kW at the meter" description={`now ${power(draw)}`} inputMode="decimal" value={kilo} onChange={(e) => setKilo(e.currentTarget.value)} data-autofocus autoComplete="off" error={kilo.trim() && !rule ? 'Write a number, such as 8 or 1200.' : undefined} /> : null}
             <div className="fields reasoned">
-              <TextInput label="Why" placeholder="The devices show this reason." value={reason} onChange={(e) => setReason(e.currentTarget.value)} data-autofocus={limits ? undefined : true} autoComplete="off" />
+              <TextInput label="Reason" placeholder="The devices show this reason." value={reason} onChange={(e) => setReason(e.currentTarget.value)} data-autofocus={limits ? undefined : true} autoComplete="off" />
               <NativeSelect size="xs" label="For" value={hours} onChange={(e) => setHours(e.currentTarget.value)} data={lengths} />
             </div>
             <Replaces edit={edit} />
@@ -72,7 +72,7 @@ export function RemoveOverrides({ subject, names, verb = 'Resume', done = 'resum
         {children}
         {!keys.length ? <p className="failure" role="alert">{refusal ?? 'No override is left to end.'}</p> : (
           <>
-            <TextInput label="Comment" placeholder="Optional. Changes shows it." value={reason} onChange={(e) => setReason(e.currentTarget.value)} data-autofocus autoComplete="off" />
+            <TextInput label="Reason" placeholder="Optional. Changes shows it." value={reason} onChange={(e) => setReason(e.currentTarget.value)} data-autofocus autoComplete="off" />
             <Preview {...edit.preview} currency={currency} changed />
           </>
         )}

@@ -27,7 +27,7 @@ function Waiting({ list, me, zone, onOpen }: { list: Proposal[]; me: string; zon
     <div style={{ marginBottom: 14 }}><Card title="Waiting for a second person" sub={mine ? `${mine} for you` : 'for somebody else'}>
       <div className="scroll">
         <table className="rows changes">
-          <thead><tr><th>Since</th><th>Author</th><th>Change</th><th>Before and after</th><th>Why</th><th><span className="vh">Actions</span></th></tr></thead>
+          <thead><tr><th>Since</th><th>Author</th><th>Change</th><th>Before and after</th><th>Reason</th><th><span className="vh">Actions</span></th></tr></thead>
           <tbody>{list.map((p) => (
             <tr key={p.id}>
               <td className="when"><b>{clock(p.at_ms, zone)}</b> <span className="sm mut">{day(p.at_ms, zone)}</span></td>
@@ -58,7 +58,7 @@ function Judge({ p, me }: { p: Proposal; me: string }) {
       <div className="stackv">
         {p.outdated ? <p className="failure">Nobody can approve this change any more: {p.outdated}</p> : <Preview plan={plan.data ?? undefined} error={plan.error} at={plan.dataUpdatedAt} stale={plan.isFetching} currency={plan.data?.currency ?? ''} changed />}
         {judge.error ? <Fail error={judge.error} /> : null}
-        <TextInput label="Comment" description="optional; Changes shows it" value={why} onChange={(e) => setWhy(e.currentTarget.value)} />
+        <TextInput label="Reason" description="optional; Changes shows it" value={why} onChange={(e) => setWhy(e.currentTarget.value)} />
         <div className="actions">
           {own || p.may_approve ? <><span className="sm mut">{own ? 'Taking it back' : 'A rejection'} cannot be undone.</span><Act danger barred="" loading={judge.pending} onClick={() => judge.run(true)}>{own ? 'Take it back' : 'Reject'}</Act></> : null}
           {p.may_approve ? <Button variant="filled" loading={judge.pending} disabled={!plan.data} onClick={() => judge.run(false)}>Approve</Button> : null}

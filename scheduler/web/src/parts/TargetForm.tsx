@@ -105,7 +105,7 @@ export function TargetForm({ start, inForce, stored, taken, today, onOpen, sites
               {d.path.length ? null : <Button disabled={remove} onClick={next}>Rise in steps…</Button>}
             </div>
           </details>
-          <TextInput size="xs" label="Comment" placeholder="Optional. Changes shows it." value={comment} onChange={(e) => setComment(e.currentTarget.value)} autoComplete="off" />
+          <TextInput size="xs" label="Reason" placeholder="Optional. Changes shows it." value={comment} onChange={(e) => setComment(e.currentTarget.value)} autoComplete="off" />
           {apply.error ? <Fail error={apply.error} /> : null}
           <div className="actions"><Act type="submit" variant="filled" barred={barred} disabled={!apply.ready || !apply.plan?.changes.length} loading={apply.pending}>{remove ? 'Remove target' : 'Save target'}</Act></div>
         </form>

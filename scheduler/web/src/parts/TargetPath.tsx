@@ -4,7 +4,7 @@ import type { Mark, Path } from '../charts/path';
 import { PathChart } from '../charts/PathChart';
 import type { Grid } from '../fmt/csv';
 import { count, money, share, trueMinus } from '../fmt/number';
-import { Card, Command, Fail } from './bits';
+import { Card, Fail } from './bits';
 
 const days = 90;
 const noon = (d: string) => Date.parse(d + 'T12:00:00Z');
@@ -42,7 +42,7 @@ export function TargetPath({ target: t, draft, now, zone, currency }: { target: 
     rows: [...past].reverse().map((d) => [d.date, d.min_ppm >= 0 ? d.min_ppm / 1e4 : '', d.max_ppm >= 0 ? d.max_ppm / 1e4 : '', d.reached_ppm / 1e4, d.cost_millis ? money(d.cost, 2) : 'not known', d.text, Math.round(d.missed_ms / 36e3) / 100, d.count]),
   });
   return (
-    <Card title={t.name} sub="bounds and reached share, by day; drag to zoom" asks="targets" grid={past.length ? grid : undefined} file={'sluice-target-' + t.name}>
+    <Card title={t.name} sub="bounds and reached share, by day; drag to zoom" asks="targets" command={`sluice explain target ${t.name}`} grid={past.length ? grid : undefined} file={'sluice-target-' + t.name}>
       <div className="pad stackv">
         <PathChart paths={pathsOf(t, past, dates, draft, now)} now={now} zone={zone} label={`${t.name}: ${t.text}`} />
         {why.error || history.error ? <Fail error={why.error ?? history.error} /> : null}
@@ -54,7 +54,6 @@ export function TargetPath({ target: t, draft, now, zone, currency }: { target: 
         ) : null}
         {dates.map((d) => <p key={d.date} className="sm"><b>{d.date}</b> <span className="sec">{trueMinus(d.text)}</span></p>)}
         {t.limits.length ? <p className="sm"><span className="badge warn">limited by</span> {t.limits.join(', ')}{t.best_ppm >= 0 ? `; best possible now ${share(t.best_ppm)}` : ''}</p> : null}
-        <div><Command>{`sluice explain target ${t.name}`}</Command><Command>sluice report targets</Command></div>
       </div>
     </Card>
   );
