@@ -118,7 +118,7 @@ func TestLoginByPage(t *testing.T) {
 		{map[string]any{"email": "bob@example.org", "email_verified": false, "groups": []string{"staff"}}, 403, "is not verified", nil},
 		{map[string]any{"email": "group:staff", "groups": []string{"staff"}}, 403, "sends no usable name", nil},
 		{map[string]any{"email": "node/n1", "groups": []string{"staff"}}, 403, "sends no usable name", nil},
-		{map[string]any{"email": "ann", "groups": []string{"staff"}}, 403, "has a token of this cluster", nil},
+		{map[string]any{"email": "ann", "groups": []string{"staff"}}, 403, "is already used by a token of this cluster", nil},
 		{map[string]any{"email": "bob@example.org", "groups": []string{"staff"}, "aud": "another"}, 403, "is not valid", nil},
 		{map[string]any{"email": "bob@example.org", "groups": []string{"staff"}, "exp": 5}, 403, "is not valid", nil},
 		{map[string]any{"email": "bob@example.org", "groups": []string{"staff"}, "nonce": "another"}, 403, "for another login", nil},
@@ -164,7 +164,7 @@ func TestLoginByPage(t *testing.T) {
 		}
 	}
 	b := newBrowser(t, s)
-	if code, text := b.do("GET", "/login/callback?code=x&state=y", "cross-site"); code != http.StatusForbidden || !strings.Contains(text, "did not begin this login") {
+	if code, text := b.do("GET", "/login/callback?code=x&state=y", "cross-site"); code != http.StatusForbidden || !strings.Contains(text, "was not started in this browser") {
 		t.Errorf("a login that somebody else began: %d %s", code, text)
 	}
 	for _, to := range []string{"//evil.example", "https://evil.example/", `/\evil.example`, "javascript:1"} {
@@ -255,7 +255,7 @@ func TestLoginByTerminal(t *testing.T) {
 	if _, err := op.BeginLogin(ctx, &sluicev1.BeginLoginRequest{}); workload.KindOf(wire.FromStatus(err)) != workload.Unavailable {
 		t.Errorf("without the provider: %v", err)
 	}
-	if code, text := newBrowser(t, s).do("GET", "/login", "none"); code != http.StatusServiceUnavailable || !strings.Contains(text, "does not answer") {
+	if code, text := newBrowser(t, s).do("GET", "/login", "none"); code != http.StatusServiceUnavailable || !strings.Contains(text, "no valid response") {
 		t.Errorf("the page without the provider: %d %.300s", code, text)
 	}
 	bob := metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+done.GetToken())

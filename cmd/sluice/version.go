@@ -34,7 +34,7 @@ func versionVerb(a *command.App) *cobra.Command {
 				return nil
 			}
 			if a.View.Format == "name" || a.View.Format == "csv" {
-				return cli.Usagef("-o %s is for lists", a.View.Format)
+				return cli.Usagef("-o %s is supported only for lists", a.View.Format)
 			}
 			raw, err := json.Marshal(struct {
 				Version string `json:"version"`

@@ -102,7 +102,7 @@ func changeID(field, text string) (index uint64, part int, err error) {
 	index, err1 := strconv.ParseUint(a, 10, 63)
 	part, err2 := strconv.Atoi(b)
 	if err1 != nil || err2 != nil || index == 0 || part < 0 {
-		return 0, 0, workload.Errorf(workload.Invalid, "%s: %.80q names no change", field, text).Hint("a change id looks like 1204.0; see sluice audit list -o wide")
+		return 0, 0, workload.Errorf(workload.Invalid, "%s: %.80q is not a valid change id", field, text).Hint("a change id looks like 1204.0; see sluice audit list -o wide")
 	}
 	return index, part, nil
 }

@@ -23,7 +23,7 @@ func (o *operator) ExportBooks(ctx context.Context, req *sluicev1.ExportBooksReq
 	case "datev":
 		m, err = o.datev(ctx, req)
 	default:
-		err = workload.Errorf(workload.Invalid, "form: %.40q is neither workbook nor datev", req.GetForm())
+		err = workload.Errorf(workload.Invalid, "form: %.40q is not supported: must be workbook or datev", req.GetForm())
 	}
 	return m, err
 }
@@ -35,9 +35,9 @@ func (o *operator) datev(ctx context.Context, req *sluicev1.ExportBooksRequest) 
 	}
 	switch t := m.GetTotal(); {
 	case t.GetUnpricedWh() > 0 || t.GetUnpricedMiningMs() > 0:
-		return nil, workload.Errorf(workload.Conflict, "a price of these days is still missing").Hint("`sluice doctor` shows which feed lacks the price; until then, export other months")
+		return nil, workload.Errorf(workload.Conflict, "cannot export: a price in this period is still missing").Hint("`sluice doctor` shows which feed lacks the price; until then, export other months")
 	case len(m.GetRows()) == 0:
-		return nil, workload.Errorf(workload.NotFound, "nothing is booked in these days; simulated devices are left out").Hint("--where kind=simulated writes the journal for them alone")
+		return nil, workload.Errorf(workload.NotFound, "nothing is booked in this period; simulated devices are left out").Hint("add --where kind=simulated to export only simulated devices")
 	}
 	data, err := export.Datev(m, req.GetDatev(), time.Now())
 	return &sluicev1.BooksFile{Name: "EXTF_Buchungsstapel_" + m.GetFrom() + "_" + m.GetTo() + ".csv", Data: data}, err

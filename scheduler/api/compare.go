@@ -30,11 +30,11 @@ func (o *operator) ComparePolicies(ctx context.Context, req *sluicev1.ComparePol
 	}
 	demandAlone := len(req.GetVariants()) == 0 && req.GetDemand() != nil
 	if n := len(req.GetVariants()); (n == 0 && !demandAlone) || n > maxVariants {
-		return nil, workload.Errorf(workload.Invalid, "variants: %d are not between 1 and %d", n, maxVariants)
+		return nil, workload.Errorf(workload.Invalid, "variants: got %d, but the number must be between 1 and %d", n, maxVariants)
 	}
 	factor := cmp.Or(req.GetCoinFactor(), 1)
 	if !(factor > 0 && factor <= 100) {
-		return nil, workload.Errorf(workload.Invalid, "coin_factor: %v is not above 0 and at most 100", factor)
+		return nil, workload.Errorf(workload.Invalid, "coin_factor: %v is out of range: must be above 0 and at most 100", factor)
 	}
 	v := o.core.View()
 	zone := v.Policy.Zone()
@@ -94,9 +94,9 @@ func supposedDemand(d *sluicev1.SupposedDemand, currency string) (whatif.Demand,
 	switch hours, bid := d.GetGpuHoursPerDay(), d.GetBidMicroPerHour(); {
 	case d == nil:
 	case hours < 1 || hours > maxDemandHours:
-		return whatif.Demand{}, workload.Errorf(workload.Invalid, "demand: %d GPU-hours a day are not between 1 and %d", hours, maxDemandHours)
+		return whatif.Demand{}, workload.Errorf(workload.Invalid, "demand: %d GPU-hours a day is not between 1 and %d", hours, maxDemandHours)
 	case bid < 1 || bid > maxDemandBid:
-		return whatif.Demand{}, workload.Errorf(workload.Invalid, "demand: a bid of %s is not above 0 and at most 1000", workload.BidInWords(workload.Rate(bid), currency))
+		return whatif.Demand{}, workload.Errorf(workload.Invalid, "demand: a bid of %s is out of range: must be above 0 and at most 1000", workload.BidInWords(workload.Rate(bid), currency))
 	case cmp.Or(d.GetCurrency(), currency) != currency:
 		return whatif.Demand{}, workload.Errorf(workload.Invalid, "demand: the bid is in %.10q but the cluster accounts in %s", d.GetCurrency(), currency).Hint("give the bid in %s", currency)
 	}
@@ -129,7 +129,7 @@ func variantDay(d, inForce state.PlayedDay, zone *time.Location) *sluicev1.Varia
 func requestedDays(req *sluicev1.ComparePoliciesRequest) (int64, error) {
 	days := cmp.Or(req.GetDays(), 30)
 	if days < 1 || days > maxDays {
-		return 0, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, maxDays).Hint("sluice sim run plays longer periods")
+		return 0, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, maxDays).Hint("use sluice sim run to simulate longer periods")
 	}
 	return days, nil
 }

@@ -99,7 +99,7 @@ func (o *operator) sendAction(ctx context.Context, node workload.NodeID, order *
 		m, err := line.Recv()
 		switch {
 		case err != nil:
-			return failed(workload.Errorf(workload.Unavailable, "%s was cut off before it reported the outcome", node))
+			return failed(workload.Errorf(workload.Unavailable, "%s disconnected before it reported the outcome", node))
 		case m.GetEnd().GetError() != "":
 			return failed(workload.Errorf(workload.Unavailable, "%s: %s", node, m.GetEnd().GetError()).Hint("upgrade the agent on that node"))
 		case m.GetEnd() != nil:

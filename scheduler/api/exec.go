@@ -72,7 +72,7 @@ func (o *operator) execJob(stream sluicev1.Operator_ExecJobServer) error {
 	node := nodes[0]
 	if c.GetNode() != "" {
 		if node = workload.NodeID(c.GetNode()); !slices.Contains(nodes, node) {
-			return workload.Errorf(workload.Invalid, "node: job %s does not run on %s", j.ID, node).Hint("it runs on %s", nodeNames(nodes))
+			return workload.Errorf(workload.Invalid, "node: job %s is not running on %s", j.ID, node).Hint("it runs on %s", nodeNames(nodes))
 		}
 	}
 	release, err := o.core.AdmitCommand(ctx, j.Spec.Tenant, node)
@@ -166,7 +166,7 @@ func (o *operator) relayStreams(caller sluicev1.Operator_ExecJobServer, node ses
 func lostNode(err error) error {
 	canceled := status.Code(err) == codes.Canceled // a server that no longer leads ends what went by it
 	if err = wire.FromStatus(err); canceled || errors.Is(err, io.EOF) || workload.KindOf(err) == workload.Internal {
-		return workload.Errorf(workload.Unavailable, "the connection to the job's node is cut; the command has been ended")
+		return workload.Errorf(workload.Unavailable, "the connection to the job's node was lost; the command was terminated")
 	}
 	return err
 }
@@ -178,7 +178,7 @@ func runningAttempt(j state.Job) (state.Attempt, []workload.NodeID, error) {
 	case j.Phase.Final():
 		return at, nil, workload.Errorf(workload.Conflict, "job %s has ended: %s", j.ID, j.Phase)
 	case !tried || at.Phase.Final() || at.Started == 0:
-		return at, nil, workload.Errorf(workload.Conflict, "job %s does not run yet", j.ID).Hint("sluice explain job %s says why it waits", j.ID)
+		return at, nil, workload.Errorf(workload.Conflict, "job %s is not running yet", j.ID).Hint("sluice explain job %s says why it waits", j.ID)
 	}
 	var nodes []workload.NodeID
 	for _, d := range at.Devices {
@@ -287,5 +287,5 @@ func (o *operator) signalNode(ctx context.Context, node workload.NodeID, order *
 }
 
 func lostSignal(node workload.NodeID) error {
-	return workload.Errorf(workload.Unavailable, "%s was cut off before it reported the signal's outcome", node).Hint("check whether the job got the signal before you send it again")
+	return workload.Errorf(workload.Unavailable, "%s disconnected before it reported the signal's outcome", node).Hint("check whether the job got the signal before you send it again")
 }

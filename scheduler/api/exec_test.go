@@ -62,7 +62,7 @@ func TestVisitsToAJob(t *testing.T) {
 		{"no such scope", alice, &sluicev1.SignalJobRequest{Id: "1", Signal: "TERM", Scope: "job"}, workload.Invalid, "not one of steps, script, all"},
 		{"a step and a scope", alice, &sluicev1.SignalJobRequest{Id: "1", Signal: "TERM", Scope: "all", Step: new(int32(0))}, workload.Invalid, "without a scope"},
 		{"somebody else's", bob, &sluicev1.SignalJobRequest{Id: "1", Signal: "TERM"}, workload.Denied, "belongs to alice"},
-		{"one that waits", alice, &sluicev1.SignalJobRequest{Id: "2", Signal: "TERM"}, workload.Conflict, "does not run yet"},
+		{"one that waits", alice, &sluicev1.SignalJobRequest{Id: "2", Signal: "TERM"}, workload.Conflict, "is not running yet"},
 		{"none", alice, &sluicev1.SignalJobRequest{Id: "77", Signal: "TERM"}, workload.NotFound, "77"},
 	} {
 		before := len(f.visits)
@@ -90,7 +90,7 @@ func TestVisitsToAJob(t *testing.T) {
 		{"one too long", alice, &sluicev1.JobCommand{Id: "1", Argv: []string{strings.Repeat("x", maxCommand+1)}}, "256 KiB"},
 		{"another node", alice, &sluicev1.JobCommand{Id: "1", Argv: []string{"true"}, Node: "n09"}, "does not run on n09"},
 		{"somebody else's", bob, &sluicev1.JobCommand{Id: "1", Argv: []string{"true"}}, "belongs to alice"},
-		{"one that waits", alice, &sluicev1.JobCommand{Id: "2", Argv: []string{"true"}}, "does not run yet"},
+		{"one that waits", alice, &sluicev1.JobCommand{Id: "2", Argv: []string{"true"}}, "is not running yet"},
 	} {
 		before := len(f.visits)
 		ctx, cancel := context.WithCancel(tt.who)

@@ -204,7 +204,7 @@ func (o *operator) GetFleetPast(_ context.Context, req *sluicev1.GetFleetPastReq
 		}
 	}
 	if req.GetSingly() && devices > maxDeviceRows {
-		return nil, workload.Errorf(workload.Invalid, "%d devices are too many for one answer: at most %d", devices, maxDeviceRows).Hint("set scope to one site, hall or rack")
+		return nil, workload.Errorf(workload.Invalid, "%d devices are too many for one response: the limit is %d", devices, maxDeviceRows).Hint("set scope to one site, hall or rack")
 	}
 	shown, refused := chooseLanes(lanes, req.GetOpen(), req.GetSingly())
 	m := &sluicev1.FleetPast{FromMs: int64(p.from), ToMs: int64(p.to), Currency: v.Policy.Cluster().Currency, Steps: pastSteps, Refused: refused, Scope: req.GetScope()}

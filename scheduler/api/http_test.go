@@ -265,7 +265,7 @@ func TestForeignOriginsAndHeadersAreRefused(t *testing.T) {
 	s := serve(t)
 	before := s.bytes()
 	doc := jobText("a", 1, "1")
-	if code, body, _ := s.do("POST", "/api/v1/jobs", identity.Admin, doc, "Sec-Fetch-Site", "cross-site"); code != 403 || !strings.Contains(body, "another origin") {
+	if code, body, _ := s.do("POST", "/api/v1/jobs", identity.Admin, doc, "Sec-Fetch-Site", "cross-site"); code != 403 || !strings.Contains(body, "cross-origin") {
 		t.Errorf("cross-site: %d %s", code, body)
 	}
 	// A header must not become a second token, nor a caller's name.
@@ -278,7 +278,7 @@ func TestForeignOriginsAndHeadersAreRefused(t *testing.T) {
 	if code, body, _ := s.do("POST", "/api/v1/jobs", identity.Viewer, doc, "X-HTTP-Method-Override", "GET"); code != 403 {
 		t.Errorf("an override of the method: %d %s", code, body)
 	}
-	if code, body, head := s.do("POST", "/api/v1/jobs", identity.Admin, doc, "Content-Encoding", "gzip"); code != 415 || head.Get("Accept-Encoding") != "identity" || !strings.Contains(body, "packed by") {
+	if code, body, head := s.do("POST", "/api/v1/jobs", identity.Admin, doc, "Content-Encoding", "gzip"); code != 415 || head.Get("Accept-Encoding") != "identity" || !strings.Contains(body, "is not supported") {
 		t.Errorf("a packed body: %d %s", code, body)
 	}
 	if !bytes.Equal(before, s.bytes()) {

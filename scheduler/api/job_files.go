@@ -69,7 +69,7 @@ func (o *operator) readJobFiles(ctx context.Context, req *sluicev1.ReadJobFilesR
 }
 
 func copyCut(node string) error {
-	return workload.Errorf(workload.Unavailable, "the connection to node %s is cut", node).Hint("copy again")
+	return workload.Errorf(workload.Unavailable, "the connection to node %s was lost", node).Hint("copy again")
 }
 
 // forwardFiles passes on the leader's answer.
@@ -195,7 +195,7 @@ func (o *operator) writeJobFiles(stream sluicev1.Operator_WriteJobFilesServer) e
 	files := sessions.FilesOf(o.core.View(), j, wire.WriteFiles)
 	files.Path, files.Node, files.Attempt = req.GetPath(), cmp.Or(req.GetNode(), string(nodes[0])), int32(at.Number)
 	if !slices.Contains(nodes, workload.NodeID(files.Node)) {
-		return workload.Errorf(workload.Invalid, "node: job %s does not run on %.80s", j.ID, files.Node).Hint("it runs on %s", nodeNames(nodes))
+		return workload.Errorf(workload.Invalid, "node: job %s is not running on %.80s", j.ID, files.Node).Hint("it runs on %s", nodeNames(nodes))
 	}
 	node, done, err := o.openFiles(ctx, j, files, "copied files into")
 	if err != nil {

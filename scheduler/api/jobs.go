@@ -240,7 +240,7 @@ func placed(file, document string, err error) error {
 // find resolves what a person typed, an id or a name.
 func find(v *state.View, idOrName string) (state.Job, error) {
 	if idOrName == "" {
-		return state.Job{}, workload.Errorf(workload.Invalid, "id: names no job")
+		return state.Job{}, workload.Errorf(workload.Invalid, "id: a job id or name is required")
 	}
 	id, err := v.FindJob(fmt.Sprintf("%.200s", idOrName))
 	if err != nil {

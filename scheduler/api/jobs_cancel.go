@@ -30,7 +30,7 @@ func (o *operator) cancelJobs(ctx context.Context, req *sluicev1.CancelJobReques
 	for _, text := range texts {
 		id, err := workload.ParseJobID(text)
 		if err != nil || id.String() != text {
-			return nil, workload.Errorf(workload.Invalid, "ids: %.80q is not the number of a job", text).Hint("sluice job list")
+			return nil, workload.Errorf(workload.Invalid, "ids: %.80q is not a job id", text).Hint("sluice job list")
 		}
 		if _, err := permitted(ctx, v, identity.Control, text); err != nil {
 			return nil, err

@@ -65,7 +65,7 @@ func (o *operator) auditLogRead(ctx context.Context, j state.Job) error {
 	case required:
 		return err
 	default:
-		o.log.Warn("the audit lacks a reading of a log", "job", j.ID, "by", r.Actor(), "err", err)
+		o.log.Warn("cannot record a job log access in the audit log", "job", j.ID, "by", r.Actor(), "err", err)
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ func hoursWithin(hours []ledger.Hour, req *sluicev1.GetMoneyRequest, zone *time.
 	first, last := cmp.Or(req.GetFromDay(), "0001-01-01"), cmp.Or(req.GetToDay(), "9999-12-31")
 	for _, day := range []string{first, last} {
 		if _, err := time.Parse(time.DateOnly, day); err != nil {
-			return nil, workload.Errorf(workload.Invalid, "from_day, to_day: %.40q is no day", day).Hint("write it like 2026-10-31")
+			return nil, workload.Errorf(workload.Invalid, "from_day, to_day: %.40q is not a valid date", day).Hint("write it like 2026-10-31")
 		}
 	}
 	from, until := workload.Instant(req.GetFromMs()), workload.Instant(cmp.Or(req.GetUntilMs(), math.MaxInt64))

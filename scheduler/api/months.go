@@ -80,7 +80,7 @@ func (o *operator) CloseMonth(ctx context.Context, req *sluicev1.CloseMonthReque
 	}
 	month := first.number() / 100
 	if kept.Until() < state.MonthEnd(v.Policy, month) {
-		return nil, workload.Errorf(workload.Conflict, "%s is not over at every site", req.GetMonth())
+		return nil, workload.Errorf(workload.Conflict, "%s has not ended at every site yet", req.GetMonth())
 	}
 	rows, err := kept.Query(ctx, books.Question{From: first.number(), To: last.number(), Internal: internalTenants(v.Policy)})
 	if err != nil {
@@ -90,7 +90,7 @@ func (o *operator) CloseMonth(ctx context.Context, req *sluicev1.CloseMonthReque
 		return nil, workload.Errorf(workload.NotFound, "nothing was booked in %s", req.GetMonth()).Hint("sluice report months")
 	}
 	if t := rows[0].Totals; t.UnpricedWattHours+t.UnpricedMiningMillis > 0 && !req.GetUnpriced() {
-		return nil, workload.Errorf(workload.Conflict, "a price of %s is still missing", req.GetMonth()).
+		return nil, workload.Errorf(workload.Conflict, "a price for %s is still missing", req.GetMonth()).
 			Hint("`sluice doctor` shows which feed lacks the price; or close the month with --unpriced, and the price is booked later as a correction")
 	}
 	digest, through, err := kept.Digest(ctx, month)

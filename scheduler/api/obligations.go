@@ -18,7 +18,7 @@ const maxDaysAhead = 31
 func (o *operator) GetObligations(ctx context.Context, req *sluicev1.GetObligationsRequest) (*sluicev1.Obligations, error) {
 	v, days, only := o.core.View(), cmp.Or(req.GetDays(), 7), workload.SiteName(req.GetSite())
 	if days < 1 || days > maxDaysAhead {
-		return nil, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, maxDaysAhead).Hint("sluice policy plan --days looks further")
+		return nil, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, maxDaysAhead).Hint("use sluice policy plan --days for a longer period")
 	}
 	if only != "" && v.Policy.Site(only) == nil {
 		return nil, workload.Errorf(workload.NotFound, "there is no site %.80q", only).Hint("sluice site list")

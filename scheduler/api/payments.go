@@ -59,7 +59,7 @@ func importRequestOf(id string, req *sluicev1.ImportPaymentsRequest) (payouts.Im
 		in.Data = []byte(req.GetText())
 	}
 	if !slices.Contains([]string{"", "day-first", "month-first", "year-first"}, req.GetDates()) {
-		return in, workload.Errorf(workload.Invalid, "dates: %q is neither day-first, month-first nor year-first", req.GetDates())
+		return in, workload.Errorf(workload.Invalid, "dates: %q is not day-first, month-first or year-first", req.GetDates())
 	}
 	if in.Alike != "" && in.Alike != payouts.AlikeSame && in.Alike != payouts.AlikeSeparate {
 		return in, workload.Errorf(workload.Invalid, "alike: %q is neither same nor separate", in.Alike)

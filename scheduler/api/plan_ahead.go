@@ -14,7 +14,7 @@ import (
 
 func hoursAhead(hours int64) (int64, error) {
 	if hours < 0 || hours > whatif.WeekHours {
-		return 0, workload.Errorf(workload.Invalid, "hours: %d is not between 1 and %d", hours, whatif.WeekHours).Hint("sluice policy plan --days looks further")
+		return 0, workload.Errorf(workload.Invalid, "hours: %d is not between 1 and %d", hours, whatif.WeekHours).Hint("use sluice policy plan --days for a longer period")
 	}
 	return cmp.Or(hours, 24), nil
 }

@@ -27,7 +27,7 @@ func (o *operator) powerRecord(ctx context.Context) (*state.View, *power.Record,
 	case err != nil:
 		return nil, nil, err
 	case kept == nil:
-		return nil, nil, workload.Errorf(workload.Unavailable, "this server keeps no record of power")
+		return nil, nil, workload.Errorf(workload.Unavailable, "this server does not record power draw")
 	case !v.Has(state.FeaturePowerRecord):
 		return nil, nil, workload.Errorf(workload.Conflict, "the cluster records no draw until you finalise the upgrade").Hint("sluice cluster raise")
 	default:

@@ -25,7 +25,7 @@ const (
 // propose keeps a change until another person has approved it.
 func (o *operator) propose(ctx context.Context, v *state.View, c change.Change, req *sluicev1.ApplyPolicyRequest, m *sluicev1.ApplyPolicyResponse) error {
 	if len(req.GetDocument()) > maxProposed {
-		return workload.Errorf(workload.Exhausted, "%d bytes are too many for a change that needs approval; at most %d", len(req.GetDocument()), maxProposed).Hint("propose it in parts")
+		return workload.Errorf(workload.Exhausted, "%d bytes are too many for a change that needs approval; the limit is %d", len(req.GetDocument()), maxProposed).Hint("propose it in parts")
 	}
 	if _, err := o.preview(ctx, v, c); err != nil { // which is noted with it
 		return err
@@ -93,11 +93,11 @@ func (o *operator) ListProposals(ctx context.Context, req *sluicev1.ListProposal
 func findProposal(v *state.View, id string) (state.Proposal, error) {
 	number, err := strconv.ParseUint(strings.TrimPrefix(id, "change/"), 10, 64)
 	if err != nil {
-		return state.Proposal{}, workload.Errorf(workload.Invalid, "id: %.40q is not a proposal", id).Hint("sluice policy proposals lists them by number")
+		return state.Proposal{}, workload.Errorf(workload.Invalid, "id: %.40q is not a proposal number", id).Hint("sluice policy proposals lists them by number")
 	}
 	p, ok := v.Proposal(number)
 	if !ok {
-		return p, workload.Errorf(workload.NotFound, "no change %d waits: it was approved or rejected, or it expired", number).Hint("sluice policy proposals; sluice audit list change/%d", number)
+		return p, workload.Errorf(workload.NotFound, "change %d is not awaiting approval: it was approved or rejected, or it expired", number).Hint("sluice policy proposals; sluice audit list change/%d", number)
 	}
 	return p, nil
 }

@@ -65,7 +65,7 @@ func customerQuote(q whatif.Quote, spec workload.Spec, currency string) *sluicev
 func customerRefusal(err error) error {
 	switch kind := workload.KindOf(err); kind {
 	case workload.Conflict, workload.Unavailable:
-		return workload.Errorf(kind, "there is no quote: the site cannot promise these GPUs for that time").Hint("ask for fewer GPUs or another time, or ask an operator")
+		return workload.Errorf(kind, "no quote is available: the site cannot guarantee these GPUs for that time").Hint("ask for fewer GPUs or another time, or ask an operator")
 	}
 	return err
 }

@@ -34,7 +34,7 @@ func checkLend(r identity.Rights, spec workload.ServiceSpec) error {
 	if spec.Lend == nil || r.Has(identity.Admin) {
 		return nil
 	}
-	return workload.FieldErrorf(workload.Denied, "lend", "%s may not lend nodes: it needs the role admin", r.Actor()).Hint("ask an admin")
+	return workload.FieldErrorf(workload.Denied, "lend", "%s may not lend nodes: this requires the role admin", r.Actor()).Hint("ask an admin")
 }
 
 func (o *operator) ApplyService(ctx context.Context, req *sluicev1.ApplyServiceRequest) (*sluicev1.ApplyServiceResponse, error) {

@@ -35,7 +35,7 @@ func (o *operator) targetHistory(name string, days int64) (*sluicev1.TargetHisto
 	}
 	r, ok := v.Targets[name]
 	if _, set := v.Policy.Get(config.Key{Kind: config.KindTarget, Name: name}); !ok && !set {
-		return nil, workload.Errorf(workload.NotFound, "there is no target %.100q, and none is remembered", name).Hint("sluice target list")
+		return nil, workload.Errorf(workload.NotFound, "there is no target %.100q, current or past", name).Hint("sluice target list")
 	}
 	all := r.Until(now).Between("", lastDate)
 	list := all[max(0, len(all)-int(days)):]

@@ -49,7 +49,7 @@ func (o *operator) RemoveTenant(ctx context.Context, req *sluicev1.RemoveTenantR
 		return nil, err
 	}
 	if m.Proposal, err = o.removeDocuments(ctx, tenant, req.GetComment()); err != nil {
-		return nil, workload.Errorf(workload.KindOf(err), "tenant %s has lost its jobs, secrets and tokens, but not yet its documents: %w", tenant, err).
+		return nil, workload.Errorf(workload.KindOf(err), "removed the jobs, secrets and tokens of tenant %s, but cannot remove its policy documents: %w", tenant, err).
 			Hint("repeat the command: sluice tenant remove %s", tenant)
 	}
 	m.StoppingJobs = int64(len(o.core.View().Removed[tenant].Stopping))

@@ -71,7 +71,7 @@ func tokensOf(v *state.View, wall workload.Instant, which func(*sluicev1.Token) 
 func (o *operator) RevokeToken(ctx context.Context, req *sluicev1.RevokeTokenRequest) (*sluicev1.RevokeTokenResponse, error) {
 	name := req.GetName()
 	if name == "" {
-		return nil, workload.Errorf(workload.Invalid, "name: names no token").Hint("sluice token list")
+		return nil, workload.Errorf(workload.Invalid, "name: no token specified").Hint("sluice token list")
 	}
 	id, err := request(ctx, req.GetRequestId(), "revoke")
 	if err != nil {

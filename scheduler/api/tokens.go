@@ -87,7 +87,7 @@ func (o *operator) issueToken(ctx context.Context, req *sluicev1.IssueTokenReque
 	case req.GetUses() > 1 && req.GetName() != "":
 		return "", workload.Errorf(workload.Invalid, "uses: a named token can be used by only one machine or person").Hint("leave the name out of a token for several machines")
 	case strings.ContainsFunc(req.GetSite()+req.GetHall()+req.GetRack(), unicode.IsControl):
-		return "", workload.Errorf(workload.Invalid, "site, hall, rack: contain a control character")
+		return "", workload.Errorf(workload.Invalid, "site, hall, rack: must not contain control characters")
 	case life == 0 && !person:
 		life = defaultTokenLife
 	}

@@ -46,7 +46,7 @@ func trendKey(ctx context.Context, v *state.View, req *sluicev1.GetTrendRequest)
 	case device == "" || job != "" || service != "":
 		return trends.Key{}, workload.Errorf(workload.Invalid, "device, job, service: give exactly one")
 	case identity.CallerFrom(ctx).Confined():
-		return trends.Key{}, workload.Errorf(workload.Denied, "a device's trend shows the work of all tenants").Hint("ask for your job's trend")
+		return trends.Key{}, workload.Errorf(workload.Denied, "you may not view a device's trend: it shows the work of all tenants").Hint("ask for your job's trend")
 	case !v.Devices.Has(device):
 		return trends.Key{}, workload.Errorf(workload.NotFound, "there is no device %.80q", device).Hint("sluice gpu list")
 	}

@@ -27,7 +27,7 @@ func (o *operator) watch(ctx context.Context, send func(*sluicev1.WatchResponse)
 	caller := identity.CallerFrom(ctx)
 	identity.RecheckStream(ctx, func(now identity.Caller) error {
 		if !slices.Equal(now.Tenants, caller.Tenants) {
-			return workload.Errorf(workload.Denied, "the tenants of %s have changed", now.Actor()).Hint("ask again")
+			return workload.Errorf(workload.Denied, "the tenants of %s have changed", now.Actor()).Hint("repeat the request")
 		}
 		return nil
 	})

@@ -87,7 +87,7 @@ func calendarEntryForCall(obligations *sluicev1.Obligations, calendarKey, day, h
 	}
 	switch dates = slices.Compact(dates); {
 	case len(dates) == 0:
-		return "", workload.Errorf(workload.Invalid, "%s takes no calls: it lacks the key calls, has ended, or holds at no site", calendarKey).Hint("sluice site curtail bounds a site without a contract")
+		return "", workload.Errorf(workload.Invalid, "%s accepts no curtailments: it has no calls field, has ended, or applies to no site", calendarKey).Hint("use sluice site curtail to cap a site without a contract")
 	case len(dates) > 1:
 		return "", cli.Usagef("%s means different dates at the sites of %s", day, calendarKey).Hint("give the date, such as %s", dates[0])
 	}

@@ -262,7 +262,7 @@ func submitPlaceholder(ctx context.Context, a *command.App, tool, name string, o
 		return "", err
 	}
 	if j.Array != nil {
-		return "", workload.Errorf(workload.Invalid, "%s: --array: is for sbatch", name)
+		return "", workload.Errorf(workload.Invalid, "%s: --array: is supported only by sbatch", name)
 	}
 	j.Spec.Run.Env[slurm.VarOutput] = os.DevNull // The step's output is streamed to the caller instead of a file.
 	j.Spec.Run.Env[slurm.VarOutside] = "1"
@@ -305,7 +305,7 @@ func awaitRunning(ctx context.Context, a *command.App, c *client.Client, id stri
 	case job == nil:
 		return nil, err
 	case cli.JobGone(job):
-		return nil, workload.Errorf(workload.Conflict, "job %s has ended before it ran: %s", id, job.GetPhase()).Hint("sluice explain job %s", id)
+		return nil, workload.Errorf(workload.Conflict, "job %s ended before it started: %s", id, job.GetPhase()).Hint("sluice explain job %s", id)
 	}
 	return job, nil
 }

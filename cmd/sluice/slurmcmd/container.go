@@ -53,7 +53,7 @@ func resolveStepContainer(ctx context.Context, a *command.App, s slurm.Step, wor
 	if box.Name != "" && box.Image == "" {
 		image, err := os.ReadFile(imageFile)
 		if err != nil {
-			return box, workload.Errorf(workload.NotFound, "srun: --container-name: no step of this job has begun a container %q", box.Name).Hint("name its image too: --container-image")
+			return box, workload.Errorf(workload.NotFound, "srun: --container-name: no step of this job has started a container named %q", box.Name).Hint("name its image too: --container-image")
 		}
 		box.Image = string(image)
 		return box, nil

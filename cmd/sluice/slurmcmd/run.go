@@ -72,7 +72,7 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 		s.More[i-1] = one
 	}
 	if s.PTY && (len(s.More) > 0 || (len(s.Groups) > 0 && !slices.Equal(s.Groups, []int{0}))) {
-		return workload.Errorf(workload.Invalid, "srun: --pty: a terminal is for one program, in the first part of a job").Hint("sluice job exec --node NODE JOB opens one elsewhere")
+		return workload.Errorf(workload.Invalid, "srun: --pty: is supported only for a single program in the job's first component").Hint("open a terminal on another node with sluice job exec --node NODE JOB")
 	}
 	here, err := os.Getwd()
 	if err != nil {
@@ -179,7 +179,7 @@ func filterExportedEnv(env []string, export string) []string {
 func rejectStepWideOptions(s slurm.Step) error {
 	for option, given := range map[string]bool{"input": s.Input != "", "container-image": len(s.Container) > 0, "pty": s.PTY, "jobid": s.Job != ""} { // Usually at most one is given.
 		if given {
-			return workload.Errorf(workload.Invalid, "srun: --%s: is for the whole step: write it in front of the first colon", option)
+			return workload.Errorf(workload.Invalid, "srun: --%s: applies to the whole step: put it before the first colon", option)
 		}
 	}
 	return nil
@@ -195,7 +195,7 @@ func resolveRelativeNodes(a *command.App, s *slurm.Step, part int) error {
 		nodes, err := slurm.Expand(cmp.Or(a.Env("SLURM_JOB_NODELIST"+slurm.PartInfix+strconv.Itoa(part)), a.Env("SLURM_JOB_NODELIST")))
 		n := max(s.NodeCount, 1)
 		if err != nil || s.From+n > len(nodes) {
-			return workload.Errorf(workload.Invalid, "srun: --relative: the job has %d nodes, not %d behind the first %d", len(nodes), n, s.From)
+			return workload.Errorf(workload.Invalid, "srun: --relative: the job has %d nodes, too few to use %d after skipping %d", len(nodes), n, s.From)
 		}
 		s.Nodes = nodes[s.From : s.From+n]
 	}
@@ -236,7 +236,7 @@ func readAvailable(in *os.File) (data []byte, rest io.Reader, err error) {
 			err = fmt.Errorf("is longer than %d MiB", batch.MaxInput>>20)
 		}
 		if err != nil {
-			return nil, nil, workload.Errorf(workload.Invalid, "srun: standard input %w", err).Hint("let the program read its file")
+			return nil, nil, workload.Errorf(workload.Invalid, "srun: standard input %w", err).Hint("have the program read the input from a file")
 		}
 	}
 	return data, in, nil

@@ -83,7 +83,7 @@ func (a *app) scontrolCompleting(ctx context.Context) error {
 func (a *app) scontrolWait(ctx context.Context, words []string) error {
 	refs := slurm.JobRefs(strings.Join(words, ","))
 	if len(refs) != 1 {
-		return workload.Errorf(workload.Invalid, "scontrol wait_job: takes one job").Hint("scontrol wait_job JOB")
+		return workload.Errorf(workload.Invalid, "scontrol wait_job: requires exactly one job id").Hint("scontrol wait_job JOB")
 	}
 	if err := checkJobs("scontrol", refs); err != nil {
 		return err

@@ -79,9 +79,9 @@ func (a *app) scontrol(ctx context.Context, args []string) error {
 	case "wait_job":
 		return a.scontrolWait(ctx, words[1:])
 	case "top":
-		return workload.Errorf(workload.Invalid, "scontrol top: is not built: which job goes first is what it is worth").Hint("scontrol update JobId=JOB Priority=high")
+		return workload.Errorf(workload.Invalid, "scontrol top is not supported: jobs are ordered by their value").Hint("scontrol update JobId=JOB Priority=high")
 	case "notify":
-		return workload.Errorf(workload.Invalid, "scontrol notify: is not built: no message reaches a job").Hint("scancel --batch --signal=USR1 JOB reaches its script")
+		return workload.Errorf(workload.Invalid, "scontrol notify is not supported").Hint("signal the batch script instead: scancel --batch --signal=USR1 JOB")
 	case "show":
 		return a.scontrolShow(ctx, given, words[1:])
 	case "hold", "holdu", "uhold", "release", "requeue", "requeuehold", "suspend", "resume":
@@ -103,7 +103,7 @@ func (a *app) scontrol(ctx context.Context, args []string) error {
 		fmt.Fprintln(a.out, slurmVersion)
 		return nil
 	}
-	return workload.Errorf(workload.Invalid, "scontrol %s: is not built", at(0)).Hint("scontrol show, update, hold, release, requeue, requeuehold, wait_job, completing, reboot, write or ping")
+	return workload.Errorf(workload.Invalid, "scontrol %s is not supported", at(0)).Hint("scontrol show, update, hold, release, requeue, requeuehold, wait_job, completing, reboot, write or ping")
 }
 
 // scontrolJobs holds, releases or requeues jobs. It takes a comma-separated list of ids, arrays or

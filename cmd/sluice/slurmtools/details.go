@@ -51,7 +51,7 @@ func (j slurmJob) addDetails(e *entry) {
 // readNodeList reads a list of nodes from the argument itself, from a file or from standard input.
 func (a *app) readNodeList(typed string) ([]string, error) {
 	if typed == "" {
-		return nil, workload.Errorf(workload.Invalid, "scontrol show hostlist: names no nodes").Hint("scontrol show hostlist n01,n02")
+		return nil, workload.Errorf(workload.Invalid, "scontrol show hostlist: no nodes specified").Hint("scontrol show hostlist n01,n02")
 	}
 	if typed == "-" || strings.HasPrefix(typed, "/") {
 		in := a.in

@@ -33,7 +33,7 @@ func (a *app) scontrolUpdateNodes(ctx context.Context, words []string) error {
 		case "reason":
 			reason = strings.Trim(value, `"`)
 		default:
-			return workload.Errorf(workload.Invalid, "scontrol update: %s: of a node only State and Reason are changed; nothing was", word).Hint("its agent tells the rest")
+			return workload.Errorf(workload.Invalid, "scontrol update: %s: only a node's State and Reason can be updated; nothing was changed", word).Hint("omit this field; the node's agent reports the other values")
 		}
 	}
 	drains := slices.Contains([]string{"DRAIN", "FAIL", "DOWN"}, state)
@@ -41,7 +41,7 @@ func (a *app) scontrolUpdateNodes(ctx context.Context, words []string) error {
 	case drains && reason == "":
 		return workload.Errorf(workload.Invalid, "scontrol update: You must specify a reason when DOWNING or DRAINING a node. Request denied").Hint(`add Reason="new kernel"`)
 	case !drains && !slices.Contains([]string{"RESUME", "UNDRAIN", "IDLE"}, state):
-		return workload.Errorf(workload.Invalid, "scontrol update: State=%s: is not a state that a node can be given here; nothing was changed", state).Hint("State=DRAIN, DOWN or RESUME")
+		return workload.Errorf(workload.Invalid, "scontrol update: State=%s is not supported; nothing was changed", state).Hint("State=DRAIN, DOWN or RESUME")
 	}
 	c, nodes, err := a.findNodes(ctx, "scontrol update", list)
 	if err != nil {

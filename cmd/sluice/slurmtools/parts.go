@@ -105,7 +105,7 @@ func (j slurmJob) gres() string {
 func checkWholeJobs(tool string, refs []slurm.JobRef) error {
 	for _, ref := range refs {
 		if ref.Part() >= 0 {
-			return workload.Errorf(workload.Invalid, "%s: %s: the parts of a job start, change and end together", tool, ref.Text).Hint("%s is all of it", ref.Job())
+			return workload.Errorf(workload.Invalid, "%s: %s: cannot act on one component of a heterogeneous job", tool, ref.Text).Hint("specify the whole job: %s", ref.Job())
 		}
 	}
 	return nil

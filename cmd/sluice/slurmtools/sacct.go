@@ -299,7 +299,7 @@ func (a *app) recordColumns(tool string, known []sacctField, format string) ([]s
 			if sized {
 				n, err := strconv.Atoi(size)
 				if err != nil || max(n, -n) > 4096 {
-					return nil, workload.Errorf(workload.Invalid, "%s: %s: width %q is no number", tool, name, size).Hint("%s%%20", name)
+					return nil, workload.Errorf(workload.Invalid, "%s: %s: width %q is not a number", tool, name, size).Hint("%s%%20", name)
 				}
 				c.width = cmp.Or(n, f.width)
 			}
@@ -501,7 +501,7 @@ func (a *app) sacctFilter(given givenOptions) (has []func(slurmJob) bool, err er
 		}
 		whole := given.last("whole-hetjob")
 		if !slices.Contains([]string{"", "yes", "no"}, whole) {
-			return nil, workload.Errorf(workload.Invalid, "sacct: --whole-hetjob=%s: is not yes or no", whole)
+			return nil, workload.Errorf(workload.Invalid, "sacct: --whole-hetjob=%s: must be yes or no", whole)
 		}
 		add(func(j slurmJob) bool {
 			return slices.ContainsFunc(refs, func(ref slurm.JobRef) bool {
@@ -565,7 +565,7 @@ func (a *app) sacctFilter(given givenOptions) (has []func(slurmJob) bool, err er
 		from, err1 := strconv.Atoi(low)
 		to, err2 := strconv.Atoi(high)
 		if err1 != nil || err2 != nil {
-			return nil, workload.Errorf(workload.Invalid, "sacct: --%s=%s: is no number or range", option, given.last(option)).Hint("--%s=2-4", option)
+			return nil, workload.Errorf(workload.Invalid, "sacct: --%s=%s: must be a number or a range", option, given.last(option)).Hint("--%s=2-4", option)
 		}
 		add(func(j slurmJob) bool { return count(j) >= from && count(j) <= to })
 	}

@@ -77,7 +77,7 @@ func (a *app) sacctmgr(ctx context.Context, args []string) error {
 		return nil
 	}
 	if verb := strings.ToLower(words[0]); verb != "show" && verb != "list" {
-		return workload.Errorf(workload.Invalid, "sacctmgr %s: is not built: accounts are tenants, which are policy", words[0]).Hint("sluice policy apply -f tenant.yaml")
+		return workload.Errorf(workload.Invalid, "sacctmgr %s is not supported: accounts are managed as Tenant policy documents", words[0]).Hint("sluice policy apply -f tenant.yaml")
 	}
 	thing := ""
 	if len(words) > 1 {
@@ -94,7 +94,7 @@ func (a *app) sacctmgr(ctx context.Context, args []string) error {
 	}
 	format, known := sacctmgrFormats[thing]
 	if !known {
-		return workload.Errorf(workload.Invalid, "sacctmgr %s: is not built", strings.Join(words, " ")).Hint("sacctmgr show account, association, cluster, qos or user")
+		return workload.Errorf(workload.Invalid, "sacctmgr %s is not supported", strings.Join(words, " ")).Hint("sacctmgr show account, association, cluster, qos or user")
 	}
 	if thing == "user" && given.has("associations") {
 		format += ",cluster,account,qos"
@@ -111,7 +111,7 @@ func (a *app) sacctmgr(ctx context.Context, args []string) error {
 		case key == "format":
 			format = value
 		default:
-			return workload.Errorf(workload.Invalid, "sacctmgr: %s: is not a condition that Sluice knows", word).Hint("user=, account= and format=")
+			return workload.Errorf(workload.Invalid, "sacctmgr: %s: unsupported condition", word).Hint("use user=, account= or format=")
 		}
 	}
 	fields, empty := slices.Clone(sacctmgrFields), []string{}
@@ -131,7 +131,7 @@ func (a *app) sacctmgr(ctx context.Context, args []string) error {
 		}
 		if sized {
 			if c.width, err = strconv.Atoi(size); err != nil || c.width == 0 || max(c.width, -c.width) > 4096 {
-				return workload.Errorf(workload.Invalid, "sacctmgr: %s: width %q is no number", name, size)
+				return workload.Errorf(workload.Invalid, "sacctmgr: %s: width %q is not a number", name, size)
 			}
 		}
 		columns = append(columns, c)

@@ -65,7 +65,7 @@ func (a *app) printScripts(ctx context.Context, given givenOptions, jobs []slurm
 // scontrolWrite implements scontrol write batch_script JOB [FILE]. The FILE - is standard output.
 func (a *app) scontrolWrite(ctx context.Context, given givenOptions, words []string) error {
 	if len(words) < 2 || words[0] != "batch_script" {
-		return workload.Errorf(workload.Invalid, "scontrol write %s: is not built", strings.Join(words, " ")).Hint("scontrol write batch_script JOB [FILE]")
+		return workload.Errorf(workload.Invalid, "scontrol write %s is not supported", strings.Join(words, " ")).Hint("scontrol write batch_script JOB [FILE]")
 	}
 	refs := slurm.JobRefs(words[1])
 	jobs, err := a.fetchJobs(ctx, everyJob(), refs...)

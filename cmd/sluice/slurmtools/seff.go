@@ -29,14 +29,14 @@ func (a *app) seff(ctx context.Context, args []string) error {
 		if given.has("help") {
 			return nil
 		}
-		return workload.Errorf(workload.Invalid, "seff: takes one job").Hint("seff 12")
+		return workload.Errorf(workload.Invalid, "seff: requires exactly one job id").Hint("seff 12")
 	}
 	jobs, err := a.fetchJobsWithCosts(ctx, rest[0])
 	if err != nil {
 		return err
 	}
 	if len(jobs) == 0 {
-		return &cli.Exit{Code: 2, Err: workload.Errorf(workload.NotFound, "Job not found.").Hint("sacct lists those that are remembered")}
+		return &cli.Exit{Code: 2, Err: workload.Errorf(workload.NotFound, "Job not found.").Hint("list the known jobs with sacct")}
 	}
 	a.printEfficiency(jobs[0])
 	return nil

@@ -29,7 +29,7 @@ func (a *app) scontrolShow(ctx context.Context, given givenOptions, words []stri
 	}
 	thing := matchKeyword(scontrolEntities, typed)
 	if given.wantsDocument() && slices.Contains([]string{"hostnames", "hostname", "hostlist", "hostlistsorted", "config"}, thing) {
-		return workload.Errorf(workload.Invalid, "scontrol show %s: has no document; --json is for jobs, nodes and partitions", typed)
+		return workload.Errorf(workload.Invalid, "scontrol show %s: --json is supported only for jobs, nodes and partitions", typed)
 	}
 	switch thing {
 	case "hostnames":
@@ -72,7 +72,7 @@ func (a *app) scontrolShow(ctx context.Context, given givenOptions, words []stri
 		fmt.Fprintln(a.out, "No reservations in the system")
 		return nil
 	}
-	return workload.Errorf(workload.Invalid, "scontrol show %s: is not built", words[0]).Hint("scontrol show job, node, partition, config or hostnames")
+	return workload.Errorf(workload.Invalid, "scontrol show %s is not supported", words[0]).Hint("scontrol show job, node, partition, config or hostnames")
 }
 
 // entry is one item of scontrol show, as lines of KEY=value.
@@ -254,7 +254,7 @@ func (a *app) showSlurmPartition(ctx context.Context, given givenOptions, name s
 		return err
 	}
 	if name != "" && name != slurmPartition {
-		return workload.Errorf(workload.NotFound, "Partition %s not found", name).Hint("there is one: %s. sbatch takes any name", slurmPartition)
+		return workload.Errorf(workload.NotFound, "Partition %s not found", name).Hint("use %s, the only partition; sbatch accepts any name", slurmPartition)
 	}
 	if given.wantsDocument() {
 		return a.printSlurmDocument(given, "scontrol", "partitions", []object{partitionJSON(nodes)})

@@ -99,7 +99,7 @@ func ResolveJob(ctx context.Context, w World, typed string) (string, error) {
 	case len(jobs) == 0:
 		return "", workload.Errorf(workload.NotFound, "srun: Unable to confirm allocation for job %s: Invalid job id specified", typed)
 	case len(jobs) > 1:
-		return "", workload.Errorf(workload.Invalid, "srun: --jobid=%s: stands for %d jobs of an array", typed, len(jobs)).Hint("name one: %s", jobs[0].id())
+		return "", workload.Errorf(workload.Invalid, "srun: --jobid=%s: matches %d jobs of an array", typed, len(jobs)).Hint("name one: %s", jobs[0].id())
 	case jobs[0].GetWithheld():
 		return "", workload.Errorf(workload.Denied, "srun: Unable to confirm allocation for job %s: %s", typed, slurmDenied)
 	}

@@ -325,7 +325,7 @@ func (a *app) iterateInterval(tool string, given givenOptions) (time.Duration, e
 	}
 	seconds, err := strconv.Atoi(given.last("iterate"))
 	if err != nil || seconds < 1 || seconds > 1<<30 {
-		return 0, workload.Errorf(workload.Invalid, "%s: --iterate=%s: is no number of seconds", tool, given.last("iterate"))
+		return 0, workload.Errorf(workload.Invalid, "%s: --iterate=%s: is not a number of seconds", tool, given.last("iterate"))
 	}
 	return time.Duration(seconds) * time.Second, nil
 }

@@ -97,7 +97,7 @@ func (a *app) sstat(ctx context.Context, args []string) error {
 		fmt.Fprintf(a.err, "sstat: error: no steps running for job %s\n", j.id())
 	}
 	if len(all) == 0 {
-		return workload.Errorf(workload.NotFound, "sstat: error: couldn't get steps for job %s", refs).Hint("squeue lists those that run")
+		return workload.Errorf(workload.NotFound, "sstat: error: couldn't get steps for job %s", refs).Hint("list the running jobs with squeue")
 	}
 	a.printRecords(given, columns, running)
 	return nil

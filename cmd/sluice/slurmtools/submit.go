@@ -104,7 +104,7 @@ func scriptError(file string, err error) error {
 		defer f.Close()
 		head := make([]byte, 4)
 		if _, bad := io.ReadFull(f, head); bad == nil && string(head) == "\x7fELF" {
-			return workload.Errorf(workload.Invalid, "%s: this does not look like a batch script: it is a program", file).Hint("sbatch --wrap '%s' runs it", file)
+			return workload.Errorf(workload.Invalid, "%s: this does not look like a batch script: it is a binary file", file).Hint("sbatch --wrap '%s' runs it", file)
 		}
 	}
 	return err

@@ -66,5 +66,5 @@ func withSlurmFieldName(err error) error {
 	if updateFieldNames[key] == "" {
 		return err
 	}
-	return workload.Errorf(workload.Conflict, "%s: %s", updateFieldNames[key], text).Hint("scontrol requeuehold JOB lets it save and leave; change it then, and release it")
+	return workload.Errorf(workload.Conflict, "%s: %s", updateFieldNames[key], text).Hint("stop the job with scontrol requeuehold JOB, then update and release it")
 }

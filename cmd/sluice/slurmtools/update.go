@@ -89,7 +89,7 @@ func checkUpdateTarget(words []string) error {
 		key, _, _ := strings.Cut(word, "=")
 		switch key = strings.ToLower(key); key {
 		case "partitionname", "reservationname", "stepid", "topology":
-			return workload.Errorf(workload.Invalid, "scontrol update: %s: only jobs and nodes are changed by it; nothing was", word).Hint("scontrol update JobId=JOB TimeLimit=2:00:00")
+			return workload.Errorf(workload.Invalid, "scontrol update: %s: only jobs and nodes can be updated; nothing was changed", word).Hint("scontrol update JobId=JOB TimeLimit=2:00:00")
 		}
 	}
 	return nil

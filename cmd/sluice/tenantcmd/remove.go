@@ -38,7 +38,7 @@ func removeCommand(a *command.App) *cobra.Command {
 			req.Name = args[0]
 			asks := !yes && !req.GetDryRun()
 			if asks && (!a.InTTY || !a.ErrTTY) {
-				return cli.Usagef("a removal cannot be undone, and there is no terminal to ask").
+				return cli.Usagef("a removal cannot be undone, and there is no terminal to ask for confirmation").
 					Hint("add --yes; --dry-run shows what it would remove")
 			}
 			c, err := a.Connect()

@@ -80,7 +80,7 @@ func (s *Service) RemoveServer(ctx context.Context, req *sluicev1.RemoveServerRe
 			return nil, err
 		}
 		if stays := s.policy.Dismiss(ctx, req.Server); stays != nil {
-			return nil, workload.Errorf(workload.Conflict, "server %s is removed, but its member of etcd is not: %v", req.Server, stays).
+			return nil, workload.Errorf(workload.Conflict, "server %s was removed, but its etcd member could not be removed: %v", req.Server, stays).
 				Hint("start etcd on the other servers, then repeat the command")
 		}
 		return out, err

@@ -112,7 +112,7 @@ func (q *allocationQuery) timeKey() string {
 func parseAllocationQuery(v url.Values, now time.Time) (*allocationQuery, error) {
 	q := &allocationQuery{aggregate: []string{"namespace"}}
 	invalid := func(name, next string) error {
-		return workload.Errorf(workload.Invalid, "%s: %q cannot be answered", name, v.Get(name)).Hint("%s", next)
+		return workload.Errorf(workload.Invalid, "%s: %q is invalid or not supported", name, v.Get(name)).Hint("%s", next)
 	}
 	if a := v.Get("aggregate"); a != "" {
 		q.aggregate = strings.Split(a, ",")

@@ -72,7 +72,7 @@ func readAssets(dist fs.FS) (*assets, error) {
 func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		w.Header().Set("Allow", "GET, HEAD")
-		writeError(w, http.StatusMethodNotAllowed, workload.Errorf(workload.Invalid, "%.20q is not a method of a page", r.Method))
+		writeError(w, http.StatusMethodNotAllowed, workload.Errorf(workload.Invalid, "method %.20q is not allowed for dashboard pages", r.Method))
 		return
 	}
 	f, ok := a.files[r.URL.Path]

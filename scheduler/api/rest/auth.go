@@ -80,12 +80,12 @@ func (h *Handler) limitByAddress(next http.HandlerFunc) http.Handler {
 func (h *Handler) authenticate(r *http.Request) (identity.Caller, error) {
 	values := r.Header.Values("Authorization")
 	if len(values) == 0 {
-		return identity.Caller{}, workload.Errorf(workload.Denied, "this needs a token").
-			Hint("set SLUICE_TOKEN, or use the page's link with its token")
+		return identity.Caller{}, workload.Errorf(workload.Denied, "this request needs a token").
+			Hint("set SLUICE_TOKEN, or use the dashboard's link with its token")
 	}
 	scheme, token, _ := strings.Cut(values[0], " ")
 	if len(values) != 1 || !strings.EqualFold(scheme, "bearer") {
-		return identity.Caller{}, workload.Errorf(workload.Denied, "authorization must be one bearer token")
+		return identity.Caller{}, workload.Errorf(workload.Denied, "the authorization header must contain exactly one bearer token")
 	}
 	return h.opts.Guard.Person(strings.TrimSpace(token))
 }

@@ -26,7 +26,7 @@ func parseOrigins(given []string) (allowedOrigins, error) {
 		}
 		u, err := url.Parse(strings.ToLower(strings.TrimSuffix(text, "/")))
 		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" || strings.Contains(u.Host, "*") || u.String() != u.Scheme+"://"+u.Host {
-			return nil, workload.Errorf(workload.Invalid, "--origins: %.200q is no origin", text).Hint("give scheme and host without a path, such as https://dash.example.org, or * for all")
+			return nil, workload.Errorf(workload.Invalid, "--origins: %.200q is not a valid origin", text).Hint("give scheme and host without a path, such as https://dash.example.org, or * for all")
 		}
 		all = append(all, strings.TrimSuffix(u.String(), map[string]string{"http": ":80", "https": ":443"}[u.Scheme]))
 	}
@@ -86,7 +86,7 @@ func isSameOrigin(r *http.Request) bool {
 }
 
 func refuseOrigin(w http.ResponseWriter, r *http.Request) {
-	err := workload.Errorf(workload.Denied, "a page of another origin may not send this request")
+	err := workload.Errorf(workload.Denied, "this cross-origin request is not allowed")
 	if origin := r.Header.Get("Origin"); origin != "" && isAPIPath(r.URL.Path) {
 		err.Hint("an admin allows it by starting the servers with --origins %.200q", origin)
 	}

@@ -79,7 +79,7 @@ func (h *Handler) gatewayMiddleware(next runtime.HandlerFunc) runtime.HandlerFun
 		case e.hasCSV() && q.Get(formatParameter) == "csv":
 			err = h.serveCSV(w, r, e, pathParams)
 		case e.hasCSV() && q.Has(tableParameter):
-			err = workload.Errorf(workload.Invalid, "table: only CSV has tables").Hint("ask with format=csv")
+			err = workload.Errorf(workload.Invalid, "table: is supported only for CSV output").Hint("add format=csv")
 		case e.OperationID == logsOperation && q.Get(plainParameter) == "true":
 			err = h.servePlainLog(w, r, e, pathParams)
 		case e.OperationID == filesOperation && q.Get(plainParameter) == "true":
@@ -108,7 +108,7 @@ func (h *Handler) validateRequest(w http.ResponseWriter, r *http.Request, key st
 	table, err := endpoints()
 	e, found := table[key]
 	if err == nil && !found {
-		err = workload.Errorf(workload.Internal, "%s is served and not described", key)
+		err = workload.Errorf(workload.Internal, "endpoint %s is missing from the API description", key)
 	}
 	if err == nil {
 		err = e.normalizeQuery(r, sync.OnceValue(func() bool { return h.useLegacy(w, r, legacy.LenientRequests) }))

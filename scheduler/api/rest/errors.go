@@ -43,11 +43,11 @@ func explainParseError(err error) error {
 func writeRoutingError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, code int) {
 	switch code {
 	case http.StatusNotFound:
-		writeError(w, code, workload.Errorf(workload.NotFound, "there is nothing at %.200q", r.URL.Path).Hint("GET /api/openapi.json lists every path"))
+		writeError(w, code, workload.Errorf(workload.NotFound, "path %.200q not found", r.URL.Path).Hint("GET /api/openapi.json lists every path"))
 	case http.StatusMethodNotAllowed:
-		writeError(w, code, workload.Errorf(workload.Invalid, "%.20q is not a method of %.200q", r.Method, r.URL.Path).Hint("GET /api/openapi.json lists every path"))
+		writeError(w, code, workload.Errorf(workload.Invalid, "method %.20q is not allowed for %.200q", r.Method, r.URL.Path).Hint("GET /api/openapi.json lists every path"))
 	default:
-		writeError(w, code, workload.Errorf(workload.Invalid, "the path %.200q cannot be read", r.URL.Path))
+		writeError(w, code, workload.Errorf(workload.Invalid, "invalid path %.200q", r.URL.Path))
 	}
 }
 

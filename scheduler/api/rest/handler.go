@@ -189,7 +189,7 @@ func withHardening(next http.Handler) http.Handler {
 		if encoding := r.Header.Get("Content-Encoding"); encoding != "" && !strings.EqualFold(encoding, "identity") {
 			// A compressed body is refused unread, because it costs the sender far less than the server.
 			header.Set("Accept-Encoding", "identity")
-			writeError(w, http.StatusUnsupportedMediaType, workload.Errorf(workload.Invalid, "a body packed by %.40q is not read", encoding).Hint("send it as it is"))
+			writeError(w, http.StatusUnsupportedMediaType, workload.Errorf(workload.Invalid, "Content-Encoding %.40q is not supported", encoding).Hint("send the body uncompressed"))
 			return
 		}
 		if r.Body != nil && r.Body != http.NoBody {

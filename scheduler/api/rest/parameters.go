@@ -27,7 +27,7 @@ var separatorRemover = strings.NewReplacer("_", "", "-", "")
 func (e endpoint) normalizeQuery(r *http.Request, lenient func() bool) error {
 	given, err := url.ParseQuery(r.URL.RawQuery)
 	if err != nil {
-		return workload.Errorf(workload.Invalid, "the parameters cannot be read: %v", err).Hint("put & between them, and escape %% and ; in values")
+		return workload.Errorf(workload.Invalid, "cannot parse the query parameters: %v", err).Hint("put & between them, and escape %% and ; in values")
 	}
 	if r.Method == http.MethodPost && !e.takesBody() {
 		if err := e.addForm(given, r); err != nil && !lenient() {
@@ -57,7 +57,7 @@ func (e endpoint) normalizeQuery(r *http.Request, lenient func() bool) error {
 			known[p.Name] = append(known[p.Name], values...)
 		}
 		if p.Type != "array" && len(known[p.Name]) > 1 {
-			return workload.Errorf(workload.Invalid, "%s: is given %d times, and takes one value", p.Name, len(known[p.Name]))
+			return workload.Errorf(workload.Invalid, "%s: is given %d times, but takes only one value", p.Name, len(known[p.Name]))
 		}
 	}
 	u := *r.URL // The copy leaves the URL of the server's original request unchanged.
@@ -84,7 +84,7 @@ func (e endpoint) addForm(given url.Values, r *http.Request) error {
 	}
 	form, err := url.ParseQuery(text)
 	if err != nil || text[0] == '{' || !strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
-		return workload.Errorf(workload.Invalid, "this call takes no body").Hint("put its parameters into the address; %s", workload.UnknownNameHint("", "parameters", e.queryParameterNames()))
+		return workload.Errorf(workload.Invalid, "this endpoint takes no request body").Hint("put the parameters in the query string; %s", workload.UnknownNameHint("", "parameters", e.queryParameterNames()))
 	}
 	for name, values := range form { // The result is a map, so the order does not matter.
 		given[name] = append(given[name], values...)

@@ -24,7 +24,7 @@ func CleanPath(path string) (string, error) {
 		clean += "/"
 	}
 	if !validPrefix.MatchString(clean) || strings.Contains(clean, "/./") || strings.Contains(clean, "/../") {
-		return "", workload.Errorf(workload.Invalid, "%q is not a path such as /sluice/", path).Hint("give the part of the address between host and page")
+		return "", workload.Errorf(workload.Invalid, "%q is not a path such as /sluice/", path).Hint("give only the URL's path prefix, without scheme or host")
 	}
 	return clean, nil
 }

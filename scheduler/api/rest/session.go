@@ -76,7 +76,7 @@ func (h *Handler) pageURL(p *login.Provider, r *http.Request) (string, error) {
 		return p.URL, nil
 	}
 	if !login.Loopback(r.Host) {
-		return "", workload.Errorf(workload.Invalid, "this server does not know its own address").Hint("start it with --public-url https://...")
+		return "", workload.Errorf(workload.Invalid, "this server does not know its public URL").Hint("start it with --public-url https://...")
 	}
 	return "http://" + r.Host + strings.TrimSuffix(h.opts.Path, "/"), nil
 }
@@ -142,7 +142,7 @@ func (h *Handler) finishLogin(w http.ResponseWriter, r *http.Request) (token str
 	http.SetCookie(w, &http.Cookie{Name: loginStateCookie, Path: "/", MaxAge: -1, HttpOnly: true})
 	q := r.URL.Query()
 	if p == nil || t.State == "" || subtle.ConstantTimeCompare([]byte(t.State), []byte(q.Get("state"))) != 1 {
-		return "", expires, "", workload.Errorf(workload.Denied, "this browser did not begin this login, or too long ago").Hint("log in again")
+		return "", expires, "", workload.Errorf(workload.Denied, "this login has expired or was not started in this browser").Hint("log in again")
 	}
 	if reason := q.Get("error"); reason != "" {
 		return "", expires, "", login.Refusal(reason, q.Get("error_description"))

@@ -88,7 +88,7 @@ func ParseTrust(der []byte) (Trust, error) {
 	}
 	id, err := ParseIdentity(cert)
 	if err != nil || id.Role != authority || !cert.IsCA {
-		return Trust{}, workload.Errorf(workload.Invalid, "the certificate is not that of a cluster's certificate authority")
+		return Trust{}, workload.Errorf(workload.Invalid, "the certificate is not a Sluice cluster's CA certificate")
 	}
 	return newTrust(id.Cluster, cert), nil
 }
@@ -179,9 +179,9 @@ func (t Trust) Verify(cert *x509.Certificate, now time.Time, roles ...Role) (Ide
 	}
 	if _, err := cert.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
 		if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
-			return Identity{}, workload.Errorf(workload.Denied, "the certificate of %s is of another cluster, or of a certificate authority that this machine has not learned: %w", id, err)
+			return Identity{}, workload.Errorf(workload.Denied, "the certificate of %s was issued by another cluster, or by a certificate authority unknown to this machine: %w", id, err)
 		}
-		return Identity{}, workload.Errorf(workload.Denied, "the certificate of %s: %w", id, err)
+		return Identity{}, workload.Errorf(workload.Denied, "cannot verify the certificate of %s: %w", id, err)
 	}
 	if id.Cluster != t.Cluster {
 		return Identity{}, workload.Errorf(workload.Denied, "%s belongs to a different cluster than %s", id, t.Cluster)
@@ -431,7 +431,7 @@ func (ca *CA) Issue(csr []byte, role Role, name string, hosts []string, now time
 	}
 	id := Identity{Cluster: ca.Cluster, Role: role, Name: name}
 	if role == authority || !id.valid() {
-		return nil, workload.Errorf(workload.Invalid, "no certificate is issued for role %q and name %q", role, name)
+		return nil, workload.Errorf(workload.Invalid, "cannot issue a certificate for role %q and name %q", role, name)
 	}
 	cert := &x509.Certificate{
 		SerialNumber: serial(),

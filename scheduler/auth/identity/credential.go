@@ -137,7 +137,7 @@ func (c *Credential) renew(key crypto.Signer, der []byte) error {
 	}
 	pub, ok := leaf.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
 	if !ok || !pub.Equal(key.Public()) {
-		return workload.Errorf(workload.Invalid, "the certificate is for another key")
+		return workload.Errorf(workload.Invalid, "the certificate does not match the private key")
 	}
 	from, err := c.trust.issuerOf(leaf)
 	if err != nil {
@@ -230,7 +230,7 @@ func LoadCredential(dir string) (*Credential, error) {
 	leaf, rest := pem.Decode(rest)
 	ca, rest := pem.Decode(rest)
 	if key == nil || leaf == nil || ca == nil {
-		return nil, workload.Errorf(workload.Invalid, "%s is not a key, a certificate and a certificate authority", file)
+		return nil, workload.Errorf(workload.Invalid, "%s must contain a key, a certificate and a CA certificate", file)
 	}
 	signer, err := parseKey(file, key.Bytes)
 	if err != nil {

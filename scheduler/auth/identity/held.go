@@ -36,7 +36,7 @@ func (h *PendingBytes) Add(address string, more, own int) error {
 		delete(h.byAddress, address)
 	}
 	if more > 0 && own > heldSmall && h.byAddress[address] > maxHeld {
-		return workload.Errorf(workload.Exhausted, "this address has sent %d MiB of requests that are not answered yet", maxHeld>>20).Hint("send fewer large requests at the same time")
+		return workload.Errorf(workload.Exhausted, "this address has reached the limit of %d MiB of pending requests", maxHeld>>20).Hint("send fewer large requests at the same time")
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func (id Identity) valid() bool {
 
 // ParseURI reads what String writes, and nothing else.
 func ParseURI(s string) (Identity, error) {
-	refused := workload.Errorf(workload.Denied, "%.100q is not an identity of this product", s)
+	refused := workload.Errorf(workload.Denied, "%.100q is not a valid Sluice identity", s)
 	rest, ok := strings.CutPrefix(s, "sluice://")
 	if !ok {
 		return Identity{}, refused

@@ -142,7 +142,7 @@ func (g *Guard) Caller(ctx context.Context) (Caller, error) {
 		}
 		scheme, token, _ := strings.Cut(shown[0], " ")
 		if len(shown) != 1 || !strings.EqualFold(scheme, "bearer") {
-			return Caller{}, workload.Errorf(workload.Denied, "authorization must be one bearer token")
+			return Caller{}, workload.Errorf(workload.Denied, "the authorization header must contain exactly one bearer token")
 		}
 		c, err := g.Person(strings.TrimSpace(token))
 		c.From, c.Client = origin(p, md), clientProgram(secure, md)
@@ -170,7 +170,7 @@ func (g *Guard) Caller(ctx context.Context) (Caller, error) {
 // admits refuses a machine that was shut out.
 func (g *Guard) admits(c Caller) error {
 	if r, ok := g.Tokens.(Revoker); ok && r.Revoked(c.id, c.issued) {
-		return workload.Errorf(workload.Denied, "%s was shut out of the cluster", c.id).
+		return workload.Errorf(workload.Denied, "%s has had its access to the cluster revoked", c.id).
 			Hint("ask an admin for a new join token")
 	}
 	return nil

@@ -76,7 +76,7 @@ func (ca *CA) StoreKey(key []byte) error {
 		return err
 	}
 	if pub, ok := ca.CA().PublicKey.(*ecdsa.PublicKey); !ok || !pub.Equal(signer.Public()) {
-		return workload.Errorf(workload.Unavailable, "the key is that of another certificate authority")
+		return workload.Errorf(workload.Unavailable, "the key belongs to another certificate authority")
 	}
 	file := filepath.Join(ca.dir, caKeyFile)
 	if err := replaceSecret(file, key); err != nil {

@@ -80,7 +80,7 @@ func (l *Limits) Take(key string, limit Limit, now time.Time) (release func(), e
 }
 
 func limitError(format string, limit Limit, n int, wait time.Duration) error {
-	e := workload.Errorf(workload.Exhausted, format, limit.who, n).Hint("ask again in %s, and less often", wait.Round(100*time.Millisecond))
+	e := workload.Errorf(workload.Exhausted, format, limit.who, n).Hint("retry in %s, and lower the request rate", wait.Round(100*time.Millisecond))
 	e.Wait = wait
 	return e
 }

@@ -252,7 +252,7 @@ func Authorize(method string, c Caller) error {
 	if len(c.Roles) == 0 {
 		return c.unboundError()
 	}
-	return workload.Errorf(workload.Denied, "%s may not call %s: it needs the role %s", c.Actor(), name, rule)
+	return workload.Errorf(workload.Denied, "%s may not call %s: this requires the role %s", c.Actor(), name, rule)
 }
 
 // String names the roles in a sentence.

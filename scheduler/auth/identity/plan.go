@@ -62,7 +62,7 @@ func newPlanKey(t Trust, key ed25519.PrivateKey, der []byte, now time.Time) (*Pl
 		return nil, err
 	}
 	if !cert.PublicKey.(ed25519.PublicKey).Equal(key.Public()) {
-		return nil, workload.Errorf(workload.Invalid, "the plan signer's certificate is for another key")
+		return nil, workload.Errorf(workload.Invalid, "the plan signer's certificate does not match the private key")
 	}
 	return &PlanKey{cert: cert, key: key}, nil
 }
@@ -71,7 +71,7 @@ func newPlanKey(t Trust, key ed25519.PrivateKey, der []byte, now time.Time) (*Pl
 func planCertificate(t Trust, der []byte, now time.Time) (*x509.Certificate, error) {
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, workload.Errorf(workload.Denied, "the plan signer's certificate: %w", err)
+		return nil, workload.Errorf(workload.Denied, "cannot verify the plan signer's certificate: %w", err)
 	}
 	if _, err := t.Verify(cert, noEarlier(now, cert), PlanSigner); err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func LoadPlanKey(dir string, t Trust, now time.Time) (*PlanKey, error) {
 	block, rest := pem.Decode(data)
 	cert, _ := pem.Decode(rest)
 	if block == nil || cert == nil {
-		return nil, workload.Errorf(workload.Invalid, "%s is not a key and a certificate", file)
+		return nil, workload.Errorf(workload.Invalid, "%s must contain a key and a certificate", file)
 	}
 	signer, err := parseKey(file, block.Bytes)
 	if err != nil {
@@ -178,7 +178,7 @@ func (t Trust) VerifyHead(body, signature []byte, at time.Time) error {
 		return err
 	}
 	if !ed25519.Verify(cert.PublicKey.(ed25519.PublicKey), append([]byte(headDomain), body...), signature[n:]) {
-		return workload.Errorf(workload.Denied, "it was altered after it was signed")
+		return workload.Errorf(workload.Denied, "the data was altered after it was signed")
 	}
 	return nil
 }

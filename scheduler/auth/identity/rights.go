@@ -234,7 +234,7 @@ func (r Rights) Check(do Action, j Job) error {
 	if do == Control {
 		what = "act on it"
 	}
-	return workload.Errorf(workload.Denied, "job %s belongs to %s: %s may not %s", j.ID, cmp.Or(j.Owner, "nobody who is known"), r.Actor(), what).
+	return workload.Errorf(workload.Denied, "job %s belongs to %s: %s may not %s", j.ID, cmp.Or(j.Owner, "an unknown owner"), r.Actor(), what).
 		Hint("that is for %s", j.Controllers())
 }
 
@@ -275,7 +275,7 @@ func (r Rights) CheckSecretAccess(tenant workload.TenantName) error {
 // own admin role, because nobody might be left to restore it. The error is of kind Denied.
 func MayBind(c Caller, after config.Rules) error {
 	if !c.Has(Admin) {
-		return workload.Errorf(workload.Denied, "%s may not change a RoleBinding, or whether bindings are required: it needs the role admin", c.Actor())
+		return workload.Errorf(workload.Denied, "%s may not change a RoleBinding, or whether bindings are required: this requires the role admin", c.Actor())
 	}
 	if !RightsOf(c, after).Has(Admin) {
 		return workload.Errorf(workload.Denied, "this would take the role admin from %s, the author of the change", c.Actor()).

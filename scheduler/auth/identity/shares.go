@@ -42,7 +42,7 @@ func (l *Limits) TakeShare(share, what, key string, limit int) (release func(), 
 	}
 	release, err = l.Take(share+" "+what, Limit{Open: limit}, time.Now())
 	if err != nil {
-		e := workload.Errorf(workload.Exhausted, "%s has %d open %s, and may have no more", share, limit, what).
+		e := workload.Errorf(workload.Exhausted, "%s has reached the limit of %d open %s", share, limit, what).
 			Hint("close some, or have an admin raise %s of the Tenant", key)
 		e.Wait = workload.WaitOf(err)
 		return nil, e
@@ -86,7 +86,7 @@ func (l *Limits) spendHourly(c Caller, what string, limit int, now time.Time) er
 	}
 	release, err := l.Take(c.Share()+" "+what, Limit{Every: max(time.Hour/time.Duration(limit), 1), Burst: limit, Open: math.MaxInt}, now)
 	if err != nil {
-		e := workload.Errorf(workload.Exhausted, "%s may send this server %d %s an hour", c.Share(), limit, what).
+		e := workload.Errorf(workload.Exhausted, "%s may send this server at most %d %s an hour", c.Share(), limit, what).
 			Hint("submit many jobs as one array, or have an admin raise limits.changes of the Tenant")
 		e.Wait = workload.WaitOf(err)
 		return e

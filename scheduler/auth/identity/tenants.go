@@ -61,7 +61,7 @@ func (c Caller) CheckFleetAccess() error {
 }
 
 func (c Caller) unboundError() error {
-	return workload.Errorf(workload.Denied, "%s has no right here: no RoleBinding gives this token a role", c.Actor()).
+	return workload.Errorf(workload.Denied, "%s has no permissions: no RoleBinding gives this token a role", c.Actor()).
 		Hint("ask an admin to apply a RoleBinding with subjects: [%s]; see docs/admin/tenants.md", c.Actor())
 }
 

@@ -54,7 +54,7 @@ func NewJoinToken(t Trust, role Role, name, by string, now, expires int64) (Join
 	case name != "" && !workload.ValidName(name):
 		return JoinToken{}, TokenRecord{}, workload.Errorf(workload.Invalid, "name %q must be 1 to 63 lower-case letters, digits or hyphens", name)
 	case expires <= now:
-		return JoinToken{}, TokenRecord{}, workload.Errorf(workload.Invalid, "a join token must expire later than now")
+		return JoinToken{}, TokenRecord{}, workload.Errorf(workload.Invalid, "a join token must expire in the future")
 	}
 	j := JoinToken{Pin: t.Pin(), ID: newID()}
 	rand.Read(j.secret[:]) // never fails
@@ -143,8 +143,8 @@ func NewBearer(name string, roles []Role, now int64) (token string, rec BearerRe
 		return "", BearerRecord{}, workload.Errorf(workload.Invalid, "a token needs a name of at most 128 bytes and a role")
 	}
 	if !distinct(name) {
-		return "", BearerRecord{}, workload.Errorf(workload.Invalid, "a person cannot be called %q: others would take it for somebody else", name).
-			Hint("leave out outer spaces, line breaks and invisible characters, and avoid the names of machines, groups and parts of the cluster")
+		return "", BearerRecord{}, workload.Errorf(workload.Invalid, "invalid person name %q: could be mistaken for another identity", name).
+			Hint("leave out leading and trailing spaces, line breaks and invisible characters, and avoid the names of machines, groups and parts of the cluster")
 	}
 	for _, r := range roles {
 		if !slices.Contains(PeopleRoles(), r) {

@@ -77,7 +77,7 @@ func New(c Config) (*Provider, error) {
 	u, err := url.Parse(c.Issuer)
 	switch {
 	case err != nil || u.Host == "" || (u.Scheme != "https" && (u.Scheme != "http" || !Loopback(u.Host))):
-		return nil, workload.Errorf(workload.Invalid, "--oidc-issuer %q is not an https address", c.Issuer).Hint("it is the issuer as the provider names it, such as https://login.example.org/realms/main")
+		return nil, workload.Errorf(workload.Invalid, "--oidc-issuer %q is not an https URL", c.Issuer).Hint("use the provider's issuer URL, such as https://login.example.org/realms/main")
 	case c.Client == "":
 		return nil, workload.Errorf(workload.Invalid, "--oidc-client is missing").Hint("give this cluster's client id at the login provider")
 	case c.Life < time.Minute || c.Life > 30*24*time.Hour:
@@ -85,7 +85,7 @@ func New(c Config) (*Provider, error) {
 	}
 	if c.URL != "" {
 		if u, err = url.Parse(c.URL); err != nil || (u.Scheme != "https" && (u.Scheme != "http" || !Loopback(u.Host))) {
-			return nil, workload.Errorf(workload.Invalid, "--public-url %q is not an https address", c.URL)
+			return nil, workload.Errorf(workload.Invalid, "--public-url %q is not an https URL", c.URL)
 		}
 		c.URL = strings.TrimSuffix(c.URL, "/")
 	}
@@ -122,7 +122,7 @@ func (p *Provider) call(ctx context.Context, do func(context.Context, *oidc.Prov
 	case p.slots <- struct{}{}:
 		defer func() { <-p.slots }()
 	default:
-		return workload.Errorf(workload.Exhausted, "too many people log in at once").Hint("try again in a moment")
+		return workload.Errorf(workload.Exhausted, "too many concurrent logins").Hint("try again in a moment")
 	}
 	found, err := p.provider()
 	if err != nil {
@@ -157,7 +157,7 @@ func (p *Provider) convertError(err error) error {
 	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refused.Response != nil && refused.Response.StatusCode < 500 {
 		return Refusal(refused.ErrorCode, refused.ErrorDescription)
 	}
-	return workload.Errorf(workload.Unavailable, "the login provider %s does not answer as it should: %w", p.Issuer, err).
+	return workload.Errorf(workload.Unavailable, "no valid response from the login provider %s: %w", p.Issuer, err).
 		Hint("existing logins stay valid; otherwise use a token: an admin makes one with `sluice token person NAME --role ROLE`")
 }
 
@@ -218,7 +218,7 @@ func (p *Provider) secret() []oauth2.AuthCodeOption {
 func (p *Provider) Device(ctx context.Context) (d *oauth2.DeviceAuthResponse, err error) {
 	err = p.call(ctx, func(ctx context.Context, found *oidc.Provider) error {
 		if found.Endpoint().DeviceAuthURL == "" {
-			return workload.Errorf(workload.Invalid, "the login provider has no device grant (RFC 8628)").Hint("log in on the dashboard, or use a token")
+			return workload.Errorf(workload.Invalid, "the login provider does not support the device grant (RFC 8628)").Hint("log in on the dashboard, or use a token")
 		}
 		d, err = p.oauth(found, "").DeviceAuth(ctx, p.secret()...)
 		return err

@@ -61,7 +61,7 @@ func Refusal(code, description string) error {
 	case "invalid_client", "unauthorized_client":
 		next = "ask an admin to check --oidc-client and SLUICE_OIDC_SECRET, and to allow this login flow for that client"
 	}
-	return workload.Errorf(workload.Denied, "the login provider refuses: %.400s", strings.TrimSpace(code+" "+description)).Hint("%s", next)
+	return workload.Errorf(workload.Denied, "the login provider refused the login: %.400s", strings.TrimSpace(code+" "+description)).Hint("%s", next)
 }
 
 // name reads the person's name from the claims. A mail address is folded to lower case.
@@ -71,11 +71,11 @@ func (p *Provider) name(claims map[string]any) (string, error) {
 		name, _ = claims["preferred_username"].(string)
 	}
 	if !validName(name) {
-		return "", workload.Errorf(workload.Denied, "the login provider sends no usable name: its claim %s is %.80q", p.Name, name).Hint("--oidc-name names another claim")
+		return "", workload.Errorf(workload.Denied, "the login provider sends no usable name: its claim %s is %.80q", p.Name, name).Hint("choose another claim with --oidc-name")
 	}
 	if p.Name == "email" && !p.Unverified && unverified(claims["email_verified"]) {
-		return "", workload.Errorf(workload.Denied, "the address %s is not verified by the login provider", name).
-			Hint("confirm it there; where only admins set addresses, the servers may take them as they are: --oidc-unverified")
+		return "", workload.Errorf(workload.Denied, "the email address %s is not verified by the login provider", name).
+			Hint("verify the address with the provider; if only admins can set addresses, start the servers with --oidc-unverified")
 	}
 	return identity.FoldName(name), nil
 }
@@ -104,7 +104,7 @@ func (p *Provider) groups(ctx context.Context, found *oidc.Provider, token *oaut
 	}
 	if names, err = p.graphGroups(ctx, found, token); err != nil {
 		return nil, workload.Errorf(workload.Unavailable, "the login provider sends this person's groups only on request, and the request failed: %v", err).
-			Hint("an admin grants the application User.Read, or makes the provider send only the groups that are assigned to it")
+			Hint("ask an admin to grant the application User.Read, or to make the provider send only the groups that are assigned to it")
 	}
 	return names, nil
 }

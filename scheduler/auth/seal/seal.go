@@ -39,7 +39,7 @@ func (k Key) Seal(context string, value []byte) ([]byte, error) {
 // Open returns a value that was sealed for the context. The error is of kind Denied and
 // tells nothing of the value.
 func (k Key) Open(context string, sealed []byte) ([]byte, error) {
-	refused := workload.Errorf(workload.Denied, "it was sealed for another place, by another cluster, or was altered")
+	refused := workload.Errorf(workload.Denied, "the data was encrypted for another purpose or by another cluster, or was altered")
 	if len(sealed) < 1+saltSize || sealed[0] != format {
 		return nil, refused
 	}

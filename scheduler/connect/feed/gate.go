@@ -39,7 +39,7 @@ func (p *Poller) gate(d config.Document, point tabular.Point, o market.Observati
 		now = max(math.Abs(now), 10_000)
 	}
 	if ratio := now / last; ratio >= tabular.JumpFactor || ratio <= 1.0/tabular.JumpFactor {
-		return workload.Errorf(workload.Invalid, "%s is hundreds of times more, or less, than the value before: more likely another unit, column or decimal mark", point.Value).
+		return workload.Errorf(workload.Invalid, "%s is hundreds of times larger or smaller than the previous value: the unit, column or decimal mark is probably wrong", point.Value).
 			Hint("check the source; if the value is right, raise the limit: gate: {max: %s}", point.Value)
 	}
 	return nil

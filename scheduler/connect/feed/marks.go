@@ -46,7 +46,7 @@ func (m *Marks) mark(source string, size int64) (unmark func(), err error) {
 	}
 	name := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, size, " ", source)))
 	if at, found := m.suspects[name]; found && time.Since(at) < suspectFor {
-		return nil, workload.Errorf(workload.Unavailable, "the server ended while it read these %d KiB, and reads them again at %s", size>>10, at.Add(suspectFor).UTC().Format(time.RFC3339)).
+		return nil, workload.Errorf(workload.Unavailable, "the server exited while reading this source (%d KiB); the next try is at %s", size>>10, at.Add(suspectFor).UTC().Format(time.RFC3339)).
 			Hint("try the source with sluice feed check; the server reads it at once when its size or its keys change")
 	}
 	file := filepath.Join(m.dir, name)

@@ -151,7 +151,7 @@ func (p *Poller) feed(ctx context.Context, set *config.Set, d config.Document, n
 	}
 	switch {
 	case len(said) == 0:
-		r.Err = workload.Errorf(workload.Invalid, "there is no source")
+		r.Err = workload.Errorf(workload.Invalid, "the feed has no source")
 		return r
 	case d.Feed.Gate.Agree > 1:
 		o, err := agreedValue(said, d.Feed.Gate.Agree)
@@ -271,7 +271,7 @@ func (p *Poller) read(ctx context.Context, ask query, today time.Time, now workl
 	}
 	point, ok := s.At(now, p.Replay)
 	if !ok {
-		return tabular.Point{}, source, nil, workload.Errorf(workload.Unavailable, "%s begins only at %s", source, s.Points[0].At.Time().UTC().Format(time.RFC3339))
+		return tabular.Point{}, source, nil, workload.Errorf(workload.Unavailable, "%s has no values before %s", source, s.Points[0].At.Time().UTC().Format(time.RFC3339))
 	}
 	return point, source, s.Notes, err
 }
@@ -309,7 +309,7 @@ func (p *Poller) series(ctx context.Context, ask query, today time.Time, now wor
 		}
 		return s, source, err
 	}
-	return tabular.Series{}, "", workload.Errorf(workload.Invalid, "the source names neither value, file nor url")
+	return tabular.Series{}, "", workload.Errorf(workload.Invalid, "the source must set value, file or url")
 }
 
 // file reads a file anew when it has changed. One that somebody is writing is read up

@@ -114,7 +114,7 @@ func readMinerstat(q *publicQuery) (*big.Rat, error) {
 		return price, cmp.Or(err, q.inCurrency("USD"))
 	}
 	if unit := coin.Fields["reward_unit"]; unit != "" && !coin.FieldIs("coin", unit) {
-		return nil, workload.Errorf(workload.Invalid, "the reward is in %.20q", unit)
+		return nil, workload.Errorf(workload.Invalid, "the reward is in the unexpected unit %.20q", unit)
 	}
 	block, err := coin.Positive("reward_block")
 	if err != nil || q.figure == config.FigureReward {
@@ -168,7 +168,7 @@ func isZero(o tabular.Object, field string) bool {
 // reward is in satoshis and includes the fees.
 func readMempool(q *publicQuery) (*big.Rat, error) {
 	if !strings.EqualFold(q.id, "BTC") {
-		return nil, workload.Errorf(workload.Invalid, "mempool knows only BTC")
+		return nil, workload.Errorf(workload.Invalid, "mempool supports only BTC")
 	}
 	field := func(page int, name string) (*big.Rat, tabular.Object, error) {
 		found, err := q.find(page, func(o tabular.Object) bool { return o.Fields[name] != "" })
@@ -237,7 +237,7 @@ func only(found []tabular.Object, id string, nameOf func(tabular.Object) string)
 	if len(names) == 0 {
 		return tabular.Object{}, notListed(id)
 	}
-	return tabular.Object{}, workload.Errorf(workload.Invalid, "the answer lists it %d times: %s", len(names), tabular.JoinNames(names)).Hint("write one of these as id under details in the Prices document")
+	return tabular.Object{}, workload.Errorf(workload.Invalid, "the response lists the coin %d times: %s", len(names), tabular.JoinNames(names)).Hint("write one of these as id under details in the Prices document")
 }
 
 // product multiplies two fields that must be above 0.

@@ -70,7 +70,7 @@ func (s Sender) sendSMTP(ctx context.Context, r Route, m Message) error {
 	}
 	hello := cmp.Or(r.Hello, ownName(raw.LocalAddr()))
 	if err := c.Hello(hello); err != nil {
-		return workload.Errorf(workload.Unavailable, "the greeting as %s: %w", hello, err).Hint("set another host name with the key hello in the --notify file")
+		return workload.Errorf(workload.Unavailable, "SMTP greeting (EHLO) as %s failed: %w", hello, err).Hint("set another host name with the key hello in the --notify file")
 	}
 	if offered, _ := c.Extension("STARTTLS"); offered && conn == raw {
 		if err := c.StartTLS(security); err != nil {
@@ -143,7 +143,7 @@ func (r Route) logIn(ctx context.Context, c *smtp.Client, host string) error {
 		return c.Auth(&scriptedAuth{mechanism: "XOAUTH2", first: "user=" + r.User + "\x01auth=Bearer " + token + "\x01\x01", later: []string{""}})
 	}
 	if r.OAuth != nil || (!offers("PLAIN") && !offers("LOGIN")) {
-		return workload.Errorf(workload.Unavailable, "its ways to log in are: %s", cmp.Or(list, "none")).
+		return workload.Errorf(workload.Unavailable, "no usable authentication mechanism; the mail server offers: %s", cmp.Or(list, "none")).
 			Hint("passwordFile needs PLAIN or LOGIN, oauth needs XOAUTH2; leave user out where the server takes mail without a login")
 	}
 	password, err := readSecret(r.PasswordFile)

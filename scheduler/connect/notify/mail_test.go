@@ -117,7 +117,7 @@ func TestMailLogsIn(t *testing.T) {
 		{"LOGIN XOAUTH2", oauth + ", scope: mail}", ""},
 		{"XOAUTH2", oauth + ", refreshTokenFile: " + file + "}", ""},
 		{"XOAUTH2", oauth + "}", "no token from"},
-		{"NTLM XOAUTH2", password, "its ways to log in are: NTLM XOAUTH2"},
+		{"NTLM XOAUTH2", password, "the mail server offers: NTLM XOAUTH2"},
 	} {
 		addr, letters := relay(t, c.ways)
 		conf, err := read(t, fmt.Sprintf("to: [{mail: [a@example.org], from: s@example.org, server: %q, user: ann, %s}]", addr, c.login))

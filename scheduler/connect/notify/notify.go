@@ -194,7 +194,7 @@ func Parse(file string, raw []byte) (*Config, error) {
 			return nil, workload.Errorf(workload.Invalid, "%s: to[%d]: %w", file, i, err)
 		}
 		if c.To[i].Owners && c.Owners() != &c.To[i] {
-			return nil, workload.Errorf(workload.Invalid, "%s: to[%d]: an earlier entry writes to owners already", file, i)
+			return nil, workload.Errorf(workload.Invalid, "%s: to[%d]: an earlier entry already notifies owners", file, i)
 		}
 	}
 	return c, nil

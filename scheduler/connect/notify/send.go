@@ -49,7 +49,7 @@ func (s Sender) post(ctx context.Context, r Route, m Message) error {
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.Webhook, bytes.NewReader(data))
 	if err != nil {
-		return workload.Errorf(workload.Invalid, "%s: its address cannot be used", r.Name())
+		return workload.Errorf(workload.Invalid, "%s: invalid URL", r.Name())
 	}
 	req.Header.Set("Content-Type", "application/json")
 	// The header is not Idempotency-Key, because net/http would then repeat the request by itself.

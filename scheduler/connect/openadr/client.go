@@ -79,7 +79,7 @@ func (c *Client) poll(ctx context.Context, query url.Values, now workload.Instan
 				live++
 			}
 			if live > maxEvents {
-				return workload.Errorf(workload.Exhausted, "the program has more than %d events that are not over", maxEvents)
+				return workload.Errorf(workload.Exhausted, "the program has more than %d current or future events", maxEvents)
 			}
 			if !e.overAt(now - Horizon) {
 				all = append(all, e)

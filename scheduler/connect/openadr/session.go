@@ -173,10 +173,10 @@ func (s *session) login(ctx context.Context) error {
 	case !refused:
 		return explain(grant.TokenURL, err)
 	case refusal.ErrorCode == "invalid_scope":
-		return workload.Errorf(workload.Denied, "%s gives no token for the scopes %q", grant.TokenURL, s.conf.Scopes).Hint("ask the utility for the right openadr.scopes")
+		return workload.Errorf(workload.Denied, "%s refused to issue a token for the scopes %q", grant.TokenURL, s.conf.Scopes).Hint("ask the utility for the right openadr.scopes")
 	}
 	// The response's body may repeat the secret.
-	return workload.Errorf(workload.Denied, "%s gives no token: it answered %d", grant.TokenURL, refusal.Response.StatusCode).Hint("check user, secret, openadr.scopes and openadr.tokenURL")
+	return workload.Errorf(workload.Denied, "%s refused to issue a token: HTTP status %d", grant.TokenURL, refusal.Response.StatusCode).Hint("check user, secret, openadr.scopes and openadr.tokenURL")
 }
 
 // explain removes the wrapping of the HTTP client from an error.

@@ -46,9 +46,9 @@ func (s Server) Sum(ctx context.Context, query string, series int) (Sample, erro
 	case err != nil:
 		return Sample{}, err
 	case n == 0:
-		return Sample{}, workload.Errorf(workload.Unavailable, "the query gives no series").Hint("check the exporter, and at meter.query")
+		return Sample{}, workload.Errorf(workload.Unavailable, "the query returned no series").Hint("check the exporter and meter.query")
 	case n != series:
-		return Sample{}, workload.Errorf(workload.Unavailable, "the query gives %d series instead of %d", n, series).
+		return Sample{}, workload.Errorf(workload.Unavailable, "the query returned %d series instead of %d", n, series).
 			Hint("check the exporter, or set meter.series to the number that must add up")
 	}
 	sum := Sample{Taken: got.at}
@@ -102,7 +102,7 @@ func (s Server) query(ctx context.Context, form url.Values) (result, error) {
 	case err != nil:
 		return result{}, workload.Errorf(workload.Unavailable, "%s: %w", s.URL, err)
 	case len(body) > maxAnswer:
-		return result{}, workload.Errorf(workload.Unavailable, "the answer of %s has more than 1 MiB", s.URL).Hint("narrow meter.query")
+		return result{}, workload.Errorf(workload.Unavailable, "the response from %s is larger than 1 MiB", s.URL).Hint("narrow meter.query")
 	}
 	return parse(body, resp.Status)
 }
@@ -116,7 +116,7 @@ func parse(body []byte, status string) (result, error) {
 			Result     json.RawMessage
 		}
 	}
-	malformed := workload.Errorf(workload.Unavailable, "the answer (%s) is not that of a Prometheus server", status).Hint("give meter.prometheus without /api/v1")
+	malformed := workload.Errorf(workload.Unavailable, "the response (%s) is not a Prometheus API response", status).Hint("give meter.prometheus without /api/v1")
 	if json.Unmarshal(body, &answer) != nil || (answer.Status != "success" && answer.Error == "") {
 		return result{}, malformed
 	}
@@ -137,7 +137,7 @@ func parse(body []byte, status string) (result, error) {
 	case answer.Data.ResultType == "vector":
 		err = json.Unmarshal(answer.Data.Result, &all)
 	default:
-		return result{}, workload.Errorf(workload.Invalid, "the query gives a %.20s instead of an instant vector", answer.Data.ResultType).Hint("leave the range out of meter.query")
+		return result{}, workload.Errorf(workload.Invalid, "the query returned a %.20s instead of an instant vector", answer.Data.ResultType).Hint("leave the range out of meter.query")
 	}
 	if err != nil {
 		return result{}, malformed
@@ -147,7 +147,7 @@ func parse(body []byte, status string) (result, error) {
 		text, _ := one.Value[1].(string)
 		value, err := strconv.ParseFloat(text, 64)
 		if !timed || err != nil || math.IsNaN(value) || math.IsInf(value, 0) {
-			return result{}, workload.Errorf(workload.Unavailable, "the query gives %.40q, which is no number", text).Hint("check the exporter, and at meter.query")
+			return result{}, workload.Errorf(workload.Unavailable, "the query returned %.40q, which is not a number", text).Hint("check the exporter and meter.query")
 		}
 		out.at, out.values = at, append(out.values, value)
 	}

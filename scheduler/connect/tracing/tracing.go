@@ -44,11 +44,11 @@ func New(ctx context.Context, address, server, version string, log *slog.Logger)
 		return nil, nil
 	}
 	if u, err := url.Parse(address); err != nil || u.Host == "" || u.Port() == "" || (u.Scheme != "http" && u.Scheme != "https") {
-		return nil, workload.Errorf(workload.Invalid, "traces: %.200q is not an address of a collector", address).Hint("write it as http://127.0.0.1:4317, or https:// for one with TLS")
+		return nil, workload.Errorf(workload.Invalid, "traces: %.200q is not a valid collector URL", address).Hint("write it as http://127.0.0.1:4317, or https:// for one with TLS")
 	}
 	exporter, err := otlptracegrpc.New(ctx, otlptracegrpc.WithEndpointURL(address))
 	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "traces to %s: %w", address, err)
+		return nil, workload.Errorf(workload.Invalid, "cannot export traces to %s: %w", address, err)
 	}
 	otel.SetErrorHandler(&errorLogger{log: log, address: address})
 	res := resource.NewSchemaless(attribute.String("service.name", "sluice-server"), attribute.String("service.instance.id", server), attribute.String("service.version", version))

@@ -154,7 +154,7 @@ func (r *request) checkReservations() error {
 			continue
 		}
 		if slices.ContainsFunc(a.Devices, func(id workload.DeviceID) bool { return state.Eligible(other.Spec, r.view.Devices.At(id)) }) {
-			return workload.FieldErrorf(workload.Denied, "limits.time", "a longer run of job %s could keep a reservation from its GPUs", r.Job.ID).
+			return workload.FieldErrorf(workload.Denied, "limits.time", "extending job %s could block GPUs that a reservation needs", r.Job.ID).
 				Hint("ask an operator, or requeue the job with --hold and change it then")
 		}
 	}

@@ -82,7 +82,7 @@ func TestARunningJobStaysWithinTheBudget(t *testing.T) {
 }
 
 func TestAFirmJobDoesNotGrowIntoAReservation(t *testing.T) {
-	const refused = "could keep a reservation"
+	const refused = "could block GPUs that a reservation needs"
 	booked := func(s *scene) {
 		s.view.Jobs.Put(2, state.Job{ID: 2, Phase: workload.Waiting, Reserved: []workload.DeviceID{"n/0"}, Spec: workload.Spec{NotBefore: 3 * workload.HourMillis}})
 	}

@@ -36,8 +36,8 @@ func (r *request) checkSuspension() error {
 		return nil
 	}
 	if r.Steer.Suspend || r.Steer.Resume {
-		return workload.Errorf(workload.Denied, "%s may not suspend or resume job %s: it needs the role operator", r.caller.Actor(), r.Job.ID).
-			Hint("sluice job requeue --hold %s lets it save and wait, and costs nothing meanwhile", r.Job.ID)
+		return workload.Errorf(workload.Denied, "%s may not suspend or resume job %s: this requires the role operator", r.caller.Actor(), r.Job.ID).
+			Hint("use sluice job requeue --hold %s to checkpoint and hold the job; a held job costs nothing", r.Job.ID)
 	}
 	a, _ := r.Job.Current()
 	if r.Steer.Requeue && r.Job.Runs() && a.Suspended != 0 && r.policy.EnforcesLimits() {

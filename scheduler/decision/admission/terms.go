@@ -96,7 +96,7 @@ func (r *request) checkTerms() error {
 		case r.isNew():
 			r.decision.Warnings = append(r.decision.Warnings, e.String())
 		case r.sets(e.key) && e.key != keyDeadline: // A deadline still lets the job wait for cheaper hours.
-			return workload.FieldErrorf(workload.Denied, e.key, "lies beyond the limits of tenant %s: it %s", r.Spec.Tenant, e.effect).
+			return workload.FieldErrorf(workload.Denied, e.key, "exceeds the limits of tenant %s: it %s", r.Spec.Tenant, e.effect).
 				Hint("have an admin change %s of the Tenant", e.limit)
 		}
 	}

@@ -59,11 +59,11 @@ func (n *Nodes[S]) ResetSilence(at time.Duration) {
 // process for the same node is refused while the first is alive. The same process may reconnect.
 func (n *Nodes[S]) Join(id workload.NodeID, instance string, s S, at time.Duration) (old S, replaced bool, err error) {
 	if !n.leading {
-		return old, false, workload.Errorf(workload.NotLeader, "this server does not lead")
+		return old, false, workload.Errorf(workload.NotLeader, "this server is not the leader")
 	}
 	was, replaced := n.sessions[id]
 	if replaced && was.instance != instance && at-n.heard[id] < nodeplan.SuspectAfter {
-		return old, false, workload.Errorf(workload.Conflict, "another agent already speaks for node %s", id).
+		return old, false, workload.Errorf(workload.Conflict, "another agent is already connected as node %s", id).
 			Hint("stop one of the two, or give it another node name")
 	}
 	n.heard[id] = at

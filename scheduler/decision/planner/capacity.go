@@ -120,7 +120,7 @@ func (c *Capacity) CheckFits(spec workload.Spec) *workload.Error {
 	width := narrowest(spec.Gang)
 	if t := c.policy.Tenant(spec.Tenant); t != nil && t.Guarantee+t.Borrow > 0 && width > t.Guarantee+t.Borrow {
 		most := t.Guarantee + t.Borrow
-		return workload.FieldErrorf(workload.Invalid, "gang.gpus", "the job needs %d GPUs at once, and tenant %s may use %d", width, spec.Tenant, most).
+		return workload.FieldErrorf(workload.Invalid, "gang.gpus", "the job needs %d GPUs at once, but tenant %s may use only %d", width, spec.Tenant, most).
 			Hint("ask for at most %d GPUs, or have an admin raise guarantee or borrow: sluice policy get tenant/%s", most, spec.Tenant)
 	}
 	var best *shortage
@@ -186,7 +186,7 @@ func (s *shortage) refusal(c *Capacity, spec workload.Spec, width int) *workload
 		return workload.FieldErrorf(workload.Invalid, "gang.gpus", "the job needs %d GPUs of one model in one hall, and the most that fit together are %d (%s)", width, s.widest, where).
 			Hint("%s; sluice gpu list shows the devices", fits)
 	}
-	return workload.FieldErrorf(workload.Invalid, "gang.gpus", "%d GPUs (%s) draw %s together, and of the power cap of %s, %s, at most %s are left for them: the job could never start",
+	return workload.FieldErrorf(workload.Invalid, "gang.gpus", "%d GPUs (%s) draw %s together, but the power cap of %s (%s) leaves at most %s for them: the job could never start",
 		width, where, workload.FormatWatts(s.needs), s.zone.name(), workload.FormatWatts(s.cap), workload.FormatWatts(s.left)).
 		Hint("%s, or have an admin raise the cap: sluice policy get site/%s", fits, s.zone.site)
 }

@@ -24,13 +24,13 @@ func TestCapacityRefusesWhatCanNeverStart(t *testing.T) {
 		want  string // of error and hint; empty: it may start
 	}{
 		{"no cap", nil, "north/air", 12, nil, ""},
-		{"hall", []string{site("halls: [{name: air, cap: 3kW}]")}, "north/air", 12, nil, "12 GPUs (g1 of north/air) draw 3600 W together, and of the power cap of north/air, 3000 W, at most 3000 W are left|ask for at most 9 GPUs"},
+		{"hall", []string{site("halls: [{name: air, cap: 3kW}]")}, "north/air", 12, nil, "12 GPUs (g1 of north/air) draw 3600 W together, but the power cap of north/air (3000 W) leaves at most 3000 W|ask for at most 9 GPUs"},
 		{"hall, what fits", []string{site("halls: [{name: air, cap: 3kW}]")}, "north/air", 9, nil, ""},
 		{"whole shares of nodes", []string{site("halls: [{name: air, cap: 3kW}]")}, "north/air", 12, perNode(4), "ask for at most 8 GPUs"},
 		{"the narrowest width counts", []string{site("halls: [{name: air, cap: 3kW}]")}, "north/air", 12, elastic, ""},
-		{"the lowest of several caps", []string{site("cap: 2.5kW, halls: [{name: air}]")}, "north/air", 12, nil, "power cap of north, 2500 W|at most 8 GPUs"},
+		{"the lowest of several caps", []string{site("cap: 2.5kW, halls: [{name: air}]")}, "north/air", 12, nil, "power cap of north (2500 W)|at most 8 GPUs"},
 		{"rack", []string{site("halls: [{name: air, racks: [{name: r1, cap: 1kW}]}]")}, "north/air/r1", 4, nil, "north/air/r1"},
-		{"tenant", []string{"kind: Tenant\nname: default\nguarantee: 2 GPU\nborrow: 3 GPU\ntransferPrice: 0.20 USD/GPU-h\n"}, "north/air", 6, nil, "tenant default may use 5"},
+		{"tenant", []string{"kind: Tenant\nname: default\nguarantee: 2 GPU\nborrow: 3 GPU\ntransferPrice: 0.20 USD/GPU-h\n"}, "north/air", 6, nil, "tenant default may use only 5"},
 		{"slower jobs draw less", []string{site("halls: [{name: air, cap: 3kW}]"),
 			"kind: DeviceProfile\nmodel: g1\nmodes: [{algorithm: kheavyhash, hashrate: 1GH/s, power: 200W}]\ntraining: {speed: 1.0, power: 300W, powerSteps: [{cap: 200W, speed: 0.8}]}\nidle: 20W\n"}, "north/air", 12, nil, ""},
 	} {

@@ -72,7 +72,7 @@ func (c *Capacity) ResolvePart(spec workload.Spec) (_ workload.Spec, found bool)
 func (c *Capacity) refuseOnlyParts(spec workload.Spec) *workload.Error {
 	for _, group := range c.groups {
 		if state.Eligible(spec, group.kind) {
-			return workload.FieldErrorf(workload.Invalid, "gang.gpus", "the job asks for whole GPUs, and only parts fit, such as %s", group.kind.Model).
+			return workload.FieldErrorf(workload.Invalid, "gang.gpus", "the job asks for whole GPUs, but only GPU slices fit, such as %s", group.kind.Model).
 				Hint("ask for one GPU slice with gang: {gpus: 1, part: 25%%}, or with --gres=shard:1; the card's DeviceProfile needs parts: true")
 		}
 	}

@@ -46,7 +46,7 @@ var lineEnd = pattern.New(`[ \t]*(\r\n?|\n)`)
 func Days(data []byte, zone *time.Location, first, last config.Date) ([]Entry, error) {
 	data = lineEnd.Get().ReplaceAll(bytes.TrimSpace(bytes.TrimPrefix(data, []byte("\ufeff"))), []byte("\n"))
 	if upper := bytes.ToUpper(data); !bytes.HasPrefix(upper, []byte("BEGIN:VCALENDAR")) || !bytes.HasSuffix(upper, []byte("END:VCALENDAR")) {
-		return nil, workload.Errorf(workload.Invalid, "is no whole iCalendar file: it must reach from BEGIN:VCALENDAR to END:VCALENDAR")
+		return nil, workload.Errorf(workload.Invalid, "is not a complete iCalendar file: it must start with BEGIN:VCALENDAR and end with END:VCALENDAR")
 	}
 	cal, err := ics.ParseCalendar(bytes.NewReader(data))
 	if err != nil {

@@ -66,7 +66,7 @@ var samples = map[string]string{
 	file("DTSTART:20270105T100000"):                                                      "does not end after it begins",
 	file("DTSTART:20270231"):                                                             "is no date",
 	file("DTSTART:20270105T100000 DURATION:PT1S RRULE:FREQ=SECONDLY"):                    "more often than daily",
-	strings.TrimSuffix(file("DTSTART:20270106"), "END:VCALENDAR\n"):                      "no whole iCalendar file",
+	strings.TrimSuffix(file("DTSTART:20270106"), "END:VCALENDAR\n"):                      "not a complete iCalendar file",
 }
 
 func TestRulesAreRefusedBeforeTheyExpand(t *testing.T) {

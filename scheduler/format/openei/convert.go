@@ -79,7 +79,7 @@ func (r Rate) Convert(name, currency string) (document []byte, notes []Note, err
 	})
 	document = slices.Concat(r.header(c.notes, prose), body)
 	if _, err := config.Parse("Tariff", document); err != nil {
-		return nil, nil, workload.Errorf(workload.Invalid, "the rate gives no valid tariff: %v", err).Hint(correctionHint)
+		return nil, nil, workload.Errorf(workload.Invalid, "cannot convert the rate to a valid tariff: %v", err).Hint(correctionHint)
 	}
 	return document, c.notes, nil
 }

@@ -56,9 +56,9 @@ func Read(data []byte) ([]Rate, error) {
 		return rates, nil
 	}
 	if refusal := parseObject(value{raw: data}).take("error"); !refusal.isEmpty() {
-		return nil, workload.Errorf(workload.Invalid, "holds an error in place of a rate: %s", refusal.excerpt()).Hint(downloadHint)
+		return nil, workload.Errorf(workload.Invalid, "contains an error instead of a rate: %s", refusal.excerpt()).Hint(downloadHint)
 	}
-	return nil, workload.Errorf(workload.Invalid, "holds no rate").Hint(downloadHint)
+	return nil, workload.Errorf(workload.Invalid, "contains no rate").Hint(downloadHint)
 }
 
 func findRates(raw json.RawMessage, beside object, depth int) (rates []Rate) {

@@ -313,7 +313,7 @@ func (t *Table) Filter(where map[string]string) error {
 func (t *Table) filterColumn(key string, values ...string) (column int, err error) {
 	found := t.matchingColumns(key, t.allColumns())
 	if len(found) != 1 {
-		return 0, workload.Errorf(workload.Invalid, "%s: where names %q, which is no column, or several", t.HeaderLocation(), key).Hint("columns: %s", JoinNames(t.Columns))
+		return 0, workload.Errorf(workload.Invalid, "%s: where names %q, which does not match exactly one column", t.HeaderLocation(), key).Hint("columns: %s", JoinNames(t.Columns))
 	}
 	column = found[0]
 	has := func(row []string, value string) bool {
@@ -437,7 +437,7 @@ func ChooseList(lists []*Table, column string) (*Table, error) {
 
 // ambiguousColumnError returns an error that asks the user which of the named columns contains the values.
 func (t *Table) ambiguousColumnError(names []string) error {
-	return ask(workload.Errorf(workload.Invalid, "%s: the value may be one of %d columns", t.HeaderLocation(), len(names)),
+	return ask(workload.Errorf(workload.Invalid, "%s: cannot tell which of %d columns contains the value", t.HeaderLocation(), len(names)),
 		question{key: "column", values: names[:1], comment: "; columns: " + JoinNames(names), choices: names})
 }
 

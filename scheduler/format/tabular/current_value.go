@@ -37,7 +37,7 @@ func (t *Table) allColumns() []int {
 // exactly one row.
 func (t *Table) readCurrentValue(r Roles, opts Options, want Unit) (Series, error) {
 	if len(t.Rows) > 1 {
-		return Series{}, workload.Errorf(workload.Invalid, "%s: where leaves %d rows, and they have no times", t.HeaderLocation(), len(t.Rows)).
+		return Series{}, workload.Errorf(workload.Invalid, "%s: the where filter matches %d rows without times; expected one", t.HeaderLocation(), len(t.Rows)).
 			Hint("add a column to where that tells them apart; columns: %s", JoinNames(t.Columns))
 	}
 	if err := t.chooseValueColumn(&r, opts, want); err != nil {

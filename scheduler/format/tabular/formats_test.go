@@ -52,7 +52,7 @@ func TestTablesWithoutTheUsualHeader(t *testing.T) {
 		"ends in UTC":      {"Local time,interval_end_utc,price\n2026-11-13 02:00,2026-11-13 01:00,1\n2026-11-13 02:30,2026-11-13 01:30,2\n", Options{}, " 2 1@11-13T00:30 2@11-13T01:00"},
 		"ComEd":            {`[{"millisUTC":"1794528000000","price":"2.5"}]`, Options{Unit: "USD/MWh"}, "USD/MWh 1 25@11-13T00:00 25@11-13T00:00"},
 		"cents, as told":   {"time,price\n2026-11-13T00:00Z,2.5\n", Options{FeedSource: source{Counts: "ct/kWh"}, Unit: "USD/MWh"}, "USD/MWh 1 25@11-13T00:00 25@11-13T00:00"},
-		"cents, denied":    {"time,USD/MWh\n2026-11-13T00:00Z,2.5\n", Options{FeedSource: source{Counts: "cent/kWh"}, Unit: "USD/MWh"}, "states another unit"},
+		"cents, denied":    {"time,USD/MWh\n2026-11-13T00:00Z,2.5\n", Options{FeedSource: source{Counts: "cent/kWh"}, Unit: "USD/MWh"}, "states a unit other than"},
 		"GME": {`<NewDataSet><xs:schema xmlns:xs="x"><xs:element name="a"/><xs:element name="b"/></xs:schema>` + forEachHour("<Prezzi><Data>20261113</Data><Mercato>MGP</Mercato><Ora>#</Ora><PUN>#,123456</PUN><NORD>9,5</NORD></Prezzi>") + "</NewDataSet>",
 			Options{FeedSource: source{Column: "PUN"}}, "EUR/MWh 24 1.123456@11-12T23:00 24.123456@11-13T22:00"},
 		"ECB":               {ecb, Options{FeedSource: source{Column: "GBP"}}, "GBP 2 0.875@11-11T23:00 0.876@11-12T23:00"},

@@ -198,7 +198,7 @@ func (c *timeResolver) firstHourNumber() (int, error) {
 	if lowest == 1 { // Most files begin at midnight.
 		slices.Reverse(answers)
 	}
-	return 0, ask(workload.Errorf(workload.Invalid, "%s: hour %d may begin at %d:00 or end then: no row has hour 0 or 24", c.RowLocation(c.rows[0].index), highest, highest),
+	return 0, ask(workload.Errorf(workload.Invalid, "%s: cannot tell whether hour %d begins or ends at %d:00: no row has hour 0 or 24", c.RowLocation(c.rows[0].index), highest, highest),
 		question{key: "times", values: answers})
 }
 
@@ -216,7 +216,7 @@ func (c *timeResolver) periodSeconds() (int64, error) {
 	case highest > 25:
 		return 1800, nil
 	case periodName.MatchString(name) && highest < 23:
-		return 0, workload.Errorf(workload.Invalid, "%s: part of a day does not show how long a %q is", c.HeaderLocation(), name).Hint("take a file with a whole day")
+		return 0, workload.Errorf(workload.Invalid, "%s: cannot infer the length of a %q from a partial day", c.HeaderLocation(), name).Hint("use a file with a whole day")
 	case periodName.MatchString(name):
 		c.AddNote("%q counts hours", name)
 	}

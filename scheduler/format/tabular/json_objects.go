@@ -57,11 +57,11 @@ func (o Object) FieldIs(field, value string) bool { return strings.EqualFold(o.F
 func (o Object) Positive(field string) (*big.Rat, error) {
 	text := o.Fields[field]
 	if text == "" {
-		return nil, workload.Errorf(workload.Unavailable, "the answer has no %s", field)
+		return nil, workload.Errorf(workload.Unavailable, "the response has no field %s", field)
 	}
 	r, err := workload.ParseDecimal(text)
 	if err != nil || r.Sign() <= 0 {
-		return nil, workload.Errorf(workload.Unavailable, "%s is %.40q, which is no number above 0", field, text)
+		return nil, workload.Errorf(workload.Unavailable, "%s is %.40q, which is not a number above 0", field, text)
 	}
 	return r, nil
 }

@@ -15,7 +15,7 @@ func SelectJSON(text, path string) (string, error) {
 		return text, nil
 	}
 	if !json.Valid([]byte(text)) {
-		return "", workload.Errorf(workload.Invalid, "the answer is not JSON, and path %s leads into none", path).Hint("leave path out for a table")
+		return "", workload.Errorf(workload.Invalid, "cannot apply path %s: the response is not JSON", path).Hint("leave path out for a table")
 	}
 	n := jsonValue(strings.TrimSpace(text))
 	for rest := strings.TrimPrefix(path, "$"); rest != ""; {

@@ -69,6 +69,6 @@ func (s *Series) jumpError(name string, i int) error {
 	a, _ := strconv.ParseFloat(p.Value, 64)
 	b, _ := strconv.ParseFloat(neighbours.Value, 64)
 	limit := strconv.FormatFloat(max(a, b), 'f', -1, 64)
-	return ask(workload.Errorf(workload.Invalid, "%s: %s at %s is next to %s: such a leap is more likely a wrong unit, column or decimal mark", name, p.Value, formatInstant(p.At), neighbours.Value),
+	return ask(workload.Errorf(workload.Invalid, "%s: %s at %s is next to %s: a jump this large suggests a wrong unit, column or decimal mark", name, p.Value, formatInstant(p.At), neighbours.Value),
 		question{key: "max", values: []string{limit}, comment: " if the value is right", inFeed: "correct the line, or set a limit that allows it: gate: {max: " + limit + "} in the Feed"})
 }

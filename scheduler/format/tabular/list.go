@@ -44,7 +44,7 @@ func ReadList(name string, in Text, sheet string, score func(row []string) int) 
 		}
 		t.Rows, t.Lines = append(t.Rows, row), append(t.Lines, lines[i])
 		if len(row) > len(header) && !allBlank(row[len(header):]) {
-			return nil, workload.Errorf(workload.Invalid, "%s:%d has %d fields, and the header %d", name, lines[i], len(row), len(header)).
+			return nil, workload.Errorf(workload.Invalid, "%s:%d has %d fields, but the header has %d", name, lines[i], len(row), len(header)).
 				Hint("put a field in quotes if it contains the separator")
 		}
 	}
@@ -96,7 +96,7 @@ func readListSheet(name, text, sheetName string, score func([]string) int) (*Tab
 	case len(lists) == 0:
 		return read[0], nil
 	case len(lists) > 1:
-		return nil, workload.Errorf(workload.Invalid, "%s: %d sheets have such a list", name, len(lists)).
+		return nil, workload.Errorf(workload.Invalid, "%s: %d sheets contain a matching list", name, len(lists)).
 			Hint("name one after the file, as in %s; there are %s", ShellQuote(name+":"+listNames[0]), JoinNames(listNames))
 	}
 	return lists[0], nil

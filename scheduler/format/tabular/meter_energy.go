@@ -54,7 +54,7 @@ func (m *meterReader) readSamples(times *meterTimes) ([]sample, error) {
 		number, _ := m.format.Normalize(digits)
 		value, ok := new(big.Rat).SetString(number)
 		if !ok || (beside != "" && unitNamed(beside) == nil) {
-			return nil, workload.Errorf(workload.Invalid, "%s: %q is not a number", t.RowLocation(in.row), text).Hint("leave the field empty where there is none")
+			return nil, workload.Errorf(workload.Invalid, "%s: %q is not a number", t.RowLocation(in.row), text).Hint("leave the field empty if there is no reading")
 		}
 		unit, err := m.rowUnit(t, in.row, beside)
 		if err != nil {
@@ -62,7 +62,7 @@ func (m *meterReader) readSamples(times *meterTimes) ([]sample, error) {
 		}
 		value.Mul(value, big.NewRat(unit.size, 1))
 		if value.Cmp(limit) > 0 {
-			return nil, workload.Errorf(workload.Invalid, "%s: %s %s is more than any meter counts", t.RowLocation(in.row), digits, unit.name).Hint("check the column and its unit")
+			return nil, workload.Errorf(workload.Invalid, "%s: %s %s is too large for a meter reading", t.RowLocation(in.row), digits, unit.name).Hint("check the column and its unit")
 		}
 		samples = append(samples, sample{&times.intervals[i], value, unit})
 	}
@@ -110,14 +110,14 @@ func (m *meterReader) isCumulative(t *Table, samples []sample) (bool, error) {
 // differences returns the energy between the values of a running total.
 func (m *meterReader) differences(t *Table, samples []sample) (readings []Reading, err error) {
 	if len(samples) == 1 {
-		return nil, workload.Errorf(workload.Invalid, "%s: one value of a running total gives no energy", t.RowLocation(samples[0].row)).Hint("export a longer period")
+		return nil, workload.Errorf(workload.Invalid, "%s: cannot compute energy from a single value of a running total", t.RowLocation(samples[0].row)).Hint("export a longer period")
 	}
 	for i, s := range samples[1:] {
 		before := samples[i]
 		energy := new(big.Rat).Sub(s.value, before.value)
 		from, to := max(before.stamp, before.to), max(s.stamp, s.to) // An interval's total is that at its end.
 		if energy.Sign() < 0 || to <= from {
-			return nil, workload.Errorf(workload.Invalid, "%s: the running total goes back, from %s to %s", t.RowLocation(s.row), Cell(t.Rows[before.row], m.roles.Value), Cell(t.Rows[s.row], m.roles.Value)).
+			return nil, workload.Errorf(workload.Invalid, "%s: the running total decreases from %s to %s", t.RowLocation(s.row), Cell(t.Rows[before.row], m.roles.Value), Cell(t.Rows[s.row], m.roles.Value)).
 				Hint("correct the line; if the meter was replaced or reset, name the old and the new one in a column called meter")
 		}
 		readings = append(readings, newReading(from, to, energy))
@@ -138,7 +138,7 @@ func (m *meterReader) energies(times *meterTimes, samples []sample) ([]Reading, 
 		if s.unit.isPower() {
 			// The power of a whole day is usually its peak.
 			if seconds >= 23*3600 || times.lengthAssumed {
-				return nil, workload.Errorf(workload.Invalid, "%s: one value of power for a day gives no energy", times.RowLocation(s.row)).Hint("export the energy, or the load profile")
+				return nil, workload.Errorf(workload.Invalid, "%s: cannot compute energy from a single power value for a day", times.RowLocation(s.row)).Hint("export the energy, or the load profile")
 			}
 			s.value.Mul(s.value, big.NewRat(seconds, 3600))
 		}

@@ -35,7 +35,7 @@ func readNEM12(name, text string) (*Table, error) {
 	days := map[[2]string]int{} // It maps a meter and a day to the index of their first row.
 	for i, row := range all {
 		lineError := func(format string, args ...any) error {
-			return workload.Errorf(workload.Invalid, "%s:%d: %w", name, lines[i], workload.Errorf(workload.Invalid, format, args...)).Hint("take the NEM12 file as the provider sent it")
+			return workload.Errorf(workload.Invalid, "%s:%d: %w", name, lines[i], workload.Errorf(workload.Invalid, format, args...)).Hint("use the NEM12 file as the provider sent it")
 		}
 		switch strings.TrimSpace(row[0]) {
 		default:
@@ -192,7 +192,7 @@ func readGreenButton(name string, root *xmlElement) (*Table, error) {
 	}
 	t := &Table{Name: name, Columns: slices.Clone(meterReadingColumns), Rows: mergeSeries(all), machineWritten: true, Unordered: true}
 	if len(t.Rows) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "%s: expected watt-hours by the interval (uom 72), and found %s", name, JoinNames(slices.Compact(others))).Hint("download the usage of electricity")
+		return nil, workload.Errorf(workload.Invalid, "%s: expected watt-hours per interval (uom 72), and found %s", name, JoinNames(slices.Compact(others))).Hint("download the electricity usage data")
 	}
 	return t, nil
 }

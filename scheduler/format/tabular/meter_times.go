@@ -163,7 +163,7 @@ func (c *meterTimes) placeClockTimes() error {
 				continue // The row only keeps the place of a skipped time.
 			}
 			wall := r.wallSeconds(c.dateOrder)
-			return ask(workload.Errorf(workload.Invalid, "%s: %s is left out by the clocks of %s", c.RowLocation(r.index), time.Unix(wall, 0).UTC().Format("2006-01-02 15:04"), c.loc),
+			return ask(workload.Errorf(workload.Invalid, "%s: %s is skipped by a clock change in time zone %s", c.RowLocation(r.index), time.Unix(wall, 0).UTC().Format("2006-01-02 15:04"), c.loc),
 				question{key: "zone", values: []string{fmt.Sprintf("Etc/GMT%+d", -c.offsetAt(wall-86400)/3600)}, comment: " if the meter keeps standard time all year"})
 		}
 		in := interval{row: r.index, stamp: instants[0]}
@@ -307,7 +307,7 @@ func (c *meterTimes) dropRepeats() (a, b int, conflict bool) {
 	}
 	repeats := len(c.intervals) - len(kept)
 	if repeats > 0 {
-		c.AddNote("left out as repeated: %s", display.Count(int64(repeats), "row"))
+		c.AddNote("skipped duplicates: %s", display.Count(int64(repeats), "row"))
 	}
 	c.intervals = kept
 	return a, b, repeats > 0 && repeats >= len(kept)
@@ -333,7 +333,7 @@ func statedLength(cell string) int64 {
 func (c *meterTimes) setBounds() error {
 	first := c.intervals[0]
 	if c.mayBeEnds {
-		return ask(workload.Errorf(workload.Invalid, "%s: %q may end or begin its interval: no column says which", c.RowLocation(first.row), Cell(c.Rows[first.row], c.stampColumn())),
+		return ask(workload.Errorf(workload.Invalid, "%s: cannot tell whether %q is the start or the end of its interval", c.RowLocation(first.row), Cell(c.Rows[first.row], c.stampColumn())),
 			question{key: "times", values: []string{"end", "start"}})
 	}
 	inferred := c.inferLengths()

@@ -108,7 +108,7 @@ func (m *meterReader) rowUnit(t *Table, row int, beside string) (*readingUnit, e
 	stated, given := cmp.Or(unitNamed(beside), m.unitOf(Cell(t.Rows[row], m.unitColumn))), unitNamed(m.opts.Unit)
 	switch {
 	case stated == nil && given == nil:
-		return nil, askReadingUnit(workload.Errorf(workload.Invalid, "%s: which unit do the readings in %q have?", t.RowLocation(row), t.Columns[m.roles.Value]))
+		return nil, askReadingUnit(workload.Errorf(workload.Invalid, "%s: cannot determine the unit of the readings in %q", t.RowLocation(row), t.Columns[m.roles.Value]))
 	case stated != nil && given != nil && stated != given:
 		m.note("the file gives %q in %s, but it is read in %s as you ask", t.Columns[m.roles.Value], stated.name, given.name)
 	}

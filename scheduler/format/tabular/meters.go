@@ -60,7 +60,7 @@ func (o MeterOptions) check() error {
 		}
 	}
 	if o.Unit != "" && unitNamed(o.Unit) == nil {
-		return askReadingUnit(workload.Errorf(workload.Invalid, "%q is no unit of energy or power", o.Unit))
+		return askReadingUnit(workload.Errorf(workload.Invalid, "%q is not a unit of energy or power", o.Unit))
 	}
 	return nil
 }
@@ -136,7 +136,7 @@ func (m *meterReader) readTable(name string, in Text, column string) (*Table, er
 		opts.Where[key] = values[0]
 	}
 	if in.IsWorkbook() && len(m.opts.Where["sheet"]) > 1 {
-		return nil, workload.Errorf(workload.Invalid, "%s: several sheets do not add up", name).Hint("name one, or copy their rows into one sheet")
+		return nil, workload.Errorf(workload.Invalid, "%s: cannot combine several sheets", name).Hint("name one, or copy their rows into one sheet")
 	}
 	t, err := parseTable(name, in, &opts)
 	if err != nil {

@@ -92,7 +92,7 @@ func (t *Table) checkExchangeRate(column string, converts [][2]string) error {
 	for _, pair := range converts {
 		if pair != [2]string{bank.base, column} && pair != [2]string{column, bank.base} {
 			return workload.Errorf(workload.Invalid, "%s: column %q is the price of 1 %s, and does not convert %s into %s", t.HeaderLocation(), column, bank.base, pair[0], pair[1]).
-				Hint("take two steps: a Feed with column: %[1]s, currency: %[1]s, unit: %[2]s/%[1]s, whose via names a Feed with column: %[3]s", pair[0], bank.base, pair[1])
+				Hint("convert in two steps: a Feed with column: %[1]s, currency: %[1]s, unit: %[2]s/%[1]s, whose via names a Feed with column: %[3]s", pair[0], bank.base, pair[1])
 		}
 	}
 	return nil

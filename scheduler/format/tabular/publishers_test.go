@@ -55,17 +55,17 @@ func TestFormsOfPublishers(t *testing.T) {
 		"hours to 24:00":       {"time;price\n2024-01-01 23:00;1\n2024-01-01 24:00;2\n", "", "1@01-01T22:00 2@01-01T23:00", ""},
 		"as browsers write it": {"time;price\nTue Nov 03 2026 12:00:00 GMT+0100 (CET);1\nTue Nov 03 2026 13:00:00 GMT+0100 (CET);2\n", "", "1@11-03T11:00 2@11-03T12:00", ""},
 		"an offset of UTC":     {"time;price\n2024-01-01 00:00 UTC+2;1\n", "", "1@12-31T22:00", ""},
-		"a thousand, or not":   {"time,price\n2024-01-01,\"1,234\"\n", "", "no cell shows which > decimal: point", ""},
+		"a thousand, or not":   {"time,price\n2024-01-01,\"1,234\"\n", "", "a thousands separator or a decimal mark > decimal: point", ""},
 
-		"local times of no zone": {"time;price\n27.10.2024 02:00;1\n27.10.2024 02:00;2\n", "", "f:3: times do not ascend at 27.10.2024 02:00 > Europe/Berlin", ""},
-		"day or month":           {"date,price\n01/02/2024,1\n02/02/2024,2\n", "", `f:2: "01/02/2024" has the day or the month first: no row shows which`, ""},
-		"an hour that was not":   {"time (Europe/Berlin),price\n2024-03-31 02:30,1\n", "", "f:2: 2024-03-31 02:30 is left out by the clocks of Europe/Berlin", ""},
+		"local times of no zone": {"time;price\n27.10.2024 02:00;1\n27.10.2024 02:00;2\n", "", "f:3: times are not in ascending order at 27.10.2024 02:00 > Europe/Berlin", ""},
+		"day or month":           {"date,price\n01/02/2024,1\n02/02/2024,2\n", "", `f:2: cannot tell whether "01/02/2024" has the day or the month first`, ""},
+		"an hour that was not":   {"time (Europe/Berlin),price\n2024-03-31 02:30,1\n", "", "f:2: 2024-03-31 02:30 is skipped by a clock change in time zone Europe/Berlin", ""},
 		"no header":              {"2024-01-01,5\n2024-01-02,6\n", "", "5@01-01T00:00 6@01-02T00:00", ""},
 		"no hour":                {"date,hour,price\n2024-01-01,1,5\n2024-01-01,25,6\n", "", `f:3: "25" is no hour of 2024-01-01`, ""},
-		"a gap in one of two":    {"time;DE (EUR/MWh);FR (EUR/MWh)\n2024-01-01;1;\n2024-01-02;1;2\n", "", "may be one of 2", "EUR/MWh"},
+		"a gap in one of two":    {"time;DE (EUR/MWh);FR (EUR/MWh)\n2024-01-01;1;\n2024-01-02;1;2\n", "", "which of 2", "EUR/MWh"},
 		"no price of energy":     {"time,usd_per_th_day\n2024-01-01,5\n", "", `f:1: column "usd_per_th_day" is a price of hashes, not of energy`, "EUR/MWh"},
 		"a word":                 {"time,price\n2024-01-01,5\n2024-01-02,high\n", "", `f:3: "high" is not a number`, ""},
-		"two that fit":           {"time,a EUR/MWh,b EUR/MWh\n2024-01-01,5,6\n", "", "may be one of 2 > a EUR/MWh, b EUR/MWh", ""},
+		"two that fit":           {"time,a EUR/MWh,b EUR/MWh\n2024-01-01,5,6\n", "", "which of 2 > a EUR/MWh, b EUR/MWh", ""},
 		"no rows":                {`{"error":"quota"}`, "", "has no array of objects with a time > write one", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -194,7 +194,7 @@ func (t *Table) DropFooter(r Roles) {
 		n--
 	}
 	if n < len(t.Rows) && t.Lines != nil {
-		t.AddNote("left out below the rows: %.200q", strings.TrimSpace(strings.Join(t.Rows[n], " ")))
+		t.AddNote("skipped text below the table: %.200q", strings.TrimSpace(strings.Join(t.Rows[n], " ")))
 	}
 	t.Rows = t.Rows[:n]
 }

@@ -14,7 +14,7 @@ func ReadRows(name string, data []byte) (rows [][]string, lines []int, err error
 		return nil, nil, err
 	}
 	if in.IsWorkbook() {
-		return nil, nil, workload.Errorf(workload.Invalid, "%s is a workbook", name).Hint("save the sheet as CSV (UTF-8)")
+		return nil, nil, workload.Errorf(workload.Invalid, "%s is a workbook, which is not supported here", name).Hint("save the sheet as CSV (UTF-8)")
 	}
 	t := &Table{Name: name}
 	namesSeparator := func(row []string) bool { return strings.HasPrefix(row[0], "sep=") }

@@ -198,8 +198,8 @@ func (t *Table) splitHeader() error {
 	t.Rows, t.Lines = all[first:], lines[first:]
 	for i, row := range t.Rows {
 		if len(row) > len(header) && !allBlank(row[len(header):]) {
-			return workload.Errorf(workload.Invalid, "%s has %d fields, and the header %d", t.RowLocation(i), len(row), len(header)).
-				Hint("line %d is read as the header (%s); where numbers have decimal commas, part the fields with semicolons, or put the numbers in quotes", t.headerLine, JoinNames(t.Columns))
+			return workload.Errorf(workload.Invalid, "%s has %d fields, but the header has %d", t.RowLocation(i), len(row), len(header)).
+				Hint("line %d is read as the header (%s); if numbers have decimal commas, separate the fields with semicolons, or put the numbers in quotes", t.headerLine, JoinNames(t.Columns))
 		}
 	}
 	return nil

@@ -127,7 +127,7 @@ func (c *timeResolver) setDateOrder() error {
 	default:
 		days, months := c.largestRowGap(dayFirst), c.largestRowGap(monthFirst)
 		if min(days, months) > 7200 || days == months {
-			return ask(workload.Errorf(workload.Invalid, "%s: %q has the day or the month first: no row shows which", c.RowLocation(c.rows[firstAmbiguous].index), Cell(c.Table.Rows[c.rows[firstAmbiguous].index], c.Roles.Time)),
+			return ask(workload.Errorf(workload.Invalid, "%s: cannot tell whether %q has the day or the month first", c.RowLocation(c.rows[firstAmbiguous].index), Cell(c.Table.Rows[c.rows[firstAmbiguous].index], c.Roles.Time)),
 				question{key: "dates", values: []string{"day-first", "month-first"}})
 		}
 		if months < days {
@@ -180,15 +180,15 @@ func (c *timeResolver) setZone() error {
 	case columnZone != nil:
 		c.loc = columnZone
 	case c.publisher != nil && c.publisher.Zone != "":
-		c.AddNote("times are those of %s, as %s writes them", c.publisher.Zone, c.publisher.Name)
+		c.AddNote("times are read in the time zone %s, as %s writes them", c.publisher.Zone, c.publisher.Name)
 		c.loc, err = LoadZone(c.publisher.Zone)
 		return err
 	case c.opts.SiteZone != "":
-		c.AddNote("times name no zone: they are read in the site's zone, %s", c.opts.SiteZone)
+		c.AddNote("times have no time zone: they are read in the site's zone, %s", c.opts.SiteZone)
 		c.loc, err = LoadZone(c.opts.SiteZone)
 		return err
 	default:
-		return askZone(workload.Errorf(workload.Invalid, "%s: %q names no zone", c.RowLocation(c.rows[firstWithoutZone].index), Cell(c.Table.Rows[c.rows[firstWithoutZone].index], c.Roles.Time)), "Europe/Berlin")
+		return askZone(workload.Errorf(workload.Invalid, "%s: %q has no time zone", c.RowLocation(c.rows[firstWithoutZone].index), Cell(c.Table.Rows[c.rows[firstWithoutZone].index], c.Roles.Time)), "Europe/Berlin")
 	}
 	return nil
 }
@@ -244,7 +244,7 @@ func (c *timeResolver) detectStepAndEnds() error {
 }
 
 func (c *timeResolver) singleEndError() error {
-	return workload.Errorf(workload.Invalid, "%s: a single end time does not give the length of its interval", c.HeaderLocation()).Hint("take a file with more rows")
+	return workload.Errorf(workload.Invalid, "%s: a single end time does not give the length of its interval", c.HeaderLocation()).Hint("use a file with more rows")
 }
 
 // mostFrequentStep returns the most frequent step between rows. The shortest step wins a tie.
@@ -291,7 +291,7 @@ func (c *timeResolver) setInstants(wall func(*parsedRow) int64) error {
 		default:
 			found, n := c.zoneOffsets.instantsForWallTime(w)
 			if n == 0 {
-				return c.RowError(r.index, errors.New(time.Unix(w, 0).UTC().Format("2006-01-02 15:04")+" is left out by the clocks of "+c.loc.String()))
+				return c.RowError(r.index, errors.New(time.Unix(w, 0).UTC().Format("2006-01-02 15:04")+" is skipped by a clock change in time zone "+c.loc.String()))
 			}
 			r.at = pickInstant(found, n, last, r.inRepeatedHour)
 		}
@@ -338,7 +338,7 @@ func (c *timeResolver) zonedInstant(r *parsedRow, wall int64) (int64, error) {
 	if at, known := c.instantForAbbreviation(wall, name); known {
 		return at, nil
 	}
-	return 0, askZone(workload.Errorf(workload.Invalid, "%s: %q may be more than one zone", c.RowLocation(r.index), name), "America/New_York")
+	return 0, askZone(workload.Errorf(workload.Invalid, "%s: time zone %q is ambiguous", c.RowLocation(r.index), name), "America/New_York")
 }
 
 // sortByInstant sorts the rows of an unordered table. In any other table, a row out of order is an error.
@@ -347,8 +347,8 @@ func (c *timeResolver) sortByInstant() error {
 		if !c.Unordered {
 			for i := range c.rows[1:] {
 				if r := c.rows[i+1]; r.at < c.rows[i].at {
-					return workload.Errorf(workload.Invalid, "%s: times do not ascend at %s", c.RowLocation(r.index), strings.TrimSpace(Cell(c.Table.Rows[r.index], c.Roles.Time))).
-						Hint("put the rows in the order of their times")
+					return workload.Errorf(workload.Invalid, "%s: times are not in ascending order at %s", c.RowLocation(r.index), strings.TrimSpace(Cell(c.Table.Rows[r.index], c.Roles.Time))).
+						Hint("sort the rows by time")
 				}
 			}
 		}

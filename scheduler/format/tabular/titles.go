@@ -34,7 +34,7 @@ func (t *Table) nameHeaderlessColumns(firstRow int) {
 		copy(t.Columns, []string{"Date", "month", "day", "Period", "Portugal [EUR/MWh]", "Spain [EUR/MWh]"})
 		return
 	}
-	t.AddNote("there is no header: columns are called by their place")
+	t.AddNote("there is no header: columns are named by their position")
 	at := slices.IndexFunc(t.Rows[0], IsTime)
 	if at < 0 {
 		return
@@ -199,8 +199,8 @@ func (t *Table) applyTitleDate() (dated bool, err error) {
 			return true, workload.Errorf(workload.Invalid, "%s:%d: the rows have hours and no day, so the title has to name one day; it names %s", t.Name, lines[i], JoinNames(append(days, "none")[:max(len(days), 1)])).
 				Hint("write the day into a line above the header, such as 2026-11-20")
 		case len(row) > width && !allBlank(row[width:]):
-			return true, workload.Errorf(workload.Invalid, "%s:%d has %d fields, and the header %d", t.Name, lines[i], len(row), width).
-				Hint("where numbers have decimal commas, part the fields with semicolons, or put the numbers in quotes")
+			return true, workload.Errorf(workload.Invalid, "%s:%d has %d fields, but the header has %d", t.Name, lines[i], len(row), width).
+				Hint("if numbers have decimal commas, separate the fields with semicolons, or put the numbers in quotes")
 		default:
 			cells := make([]string, width+1)
 			copy(cells, row)

@@ -139,7 +139,7 @@ func ParseUnit(text, preferredCurrency string) (Unit, error) {
 		}
 	}
 	if m := pricePerEnergy.FindString(text); m != "" {
-		return Unit{}, workload.Errorf(workload.Invalid, "%q is no price that is known", m).Hint("correct it to a unit such as EUR/MWh")
+		return Unit{}, workload.Errorf(workload.Invalid, "%q is not a known price unit", m).Hint("correct it to a unit such as EUR/MWh")
 	}
 	for _, x := range words {
 		if m, known := lookupCurrency(x); known && m.decimals == 0 && isBareCurrency(text, x) {
@@ -177,7 +177,7 @@ func (m currencyWord) resolveCode(word, preferred, energyUnit string) (string, e
 	if energyUnit != "" {
 		name += "/" + energyUnit
 	}
-	return "", askUnit(workload.Errorf(workload.Invalid, "%q may be %s", word, strings.Join(m.codes, ", ")), name)
+	return "", askUnit(workload.Errorf(workload.Invalid, "currency %q is ambiguous: it may be %s", word, strings.Join(m.codes, ", ")), name)
 }
 
 func pow10(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }

@@ -98,7 +98,7 @@ func (t *Table) fillPoints(s *Series, rows []parsedRow, r Roles, opts Options, w
 		p := Point{At: workload.Instant(row.at * 1000), Value: convert(value)}
 		if n := len(s.Points); n > 0 && s.Points[n-1].At == p.At {
 			if s.Points[n-1].Value != p.Value {
-				err := workload.Errorf(workload.Invalid, "%s: times do not ascend at %s: it has two values", t.RowLocation(row.index), strings.TrimSpace(Cell(t.Rows[row.index], r.Time)))
+				err := workload.Errorf(workload.Invalid, "%s: times are not in ascending order at %s: this time has two values", t.RowLocation(row.index), strings.TrimSpace(Cell(t.Rows[row.index], r.Time)))
 				return ask(err, question{
 					inFeed: "one row for each time; which rows count is for where to say, and zone for local times: zone: Europe/Berlin",
 					inFile: "keep one row for each time; if the clocks go back then, the times are in another zone",
@@ -127,9 +127,9 @@ func applySourceUnit(stated Unit, opts Options, want Unit) (Unit, error) {
 	case err != nil:
 		return u, err
 	case u.quantity == "" || u.quantity != want.quantity || u.currency != want.currency:
-		return u, workload.Errorf(workload.Invalid, "the source's unit %q is no part or multiple of the Feed's unit %q", opts.Counts, opts.Unit).Hint("such as cent/kWh for USD/kWh")
+		return u, workload.Errorf(workload.Invalid, "the source's unit %q cannot be converted to the Feed's unit %q", opts.Counts, opts.Unit).Hint("use a compatible unit, such as cent/kWh for USD/kWh")
 	case stated.quantity != "" && stated.Size.Cmp(u.Size) != 0:
-		return u, ask(workload.Errorf(workload.Invalid, "the series states another unit than %q", opts.Counts), question{key: "unit"})
+		return u, ask(workload.Errorf(workload.Invalid, "the series states a unit other than %q", opts.Counts), question{key: "unit"})
 	case stated.currency != "":
 		u.currency = stated.currency // The caller compares it with the feed's currency.
 	}
@@ -164,7 +164,7 @@ func (t *Table) applyCurrencySigns(u Unit, rows []parsedRow, r Roles, preferredC
 		case err != nil:
 			return u, t.RowError(row.index, err)
 		case cellUnit.currency == "" && preferredCurrency == "":
-			return u, askUnit(workload.Errorf(workload.Invalid, "%s: %q has the sign of no currency that is known", t.RowLocation(row.index), text), "EUR/MWh")
+			return u, askUnit(workload.Errorf(workload.Invalid, "%s: %q has an unknown currency symbol", t.RowLocation(row.index), text), "EUR/MWh")
 		case u.currency == "":
 			u = cellUnit
 		case cellUnit.currency != "" && cellUnit.currency != u.currency:
@@ -198,7 +198,7 @@ func (t *Table) detectValueFormat(rows []parsedRow, r Roles, opts Options) (Numb
 	fromProgram := t.machineWritten
 	if text := t.textNumbers[r.Value]; text != "" {
 		if t.realNumbers[r.Value] {
-			return decimalPoint, workload.Errorf(workload.Invalid, "%s: %q is text among numbers", t.HeaderLocation(), text).Hint("let the spreadsheet make numbers of the whole column")
+			return decimalPoint, workload.Errorf(workload.Invalid, "%s: %q is a text cell in a numeric column", t.HeaderLocation(), text).Hint("convert the whole column to numbers in the spreadsheet")
 		}
 		fromProgram = false
 	} else if t.realNumbers != nil {
@@ -234,7 +234,7 @@ func (t *Table) detectValueFormat(rows []parsedRow, r Roles, opts Options) (Numb
 			return other, nil
 		}
 	}
-	return m, ask(workload.Errorf(workload.Invalid, "%s: %q may be more than a thousand, or a small number with three decimals: no cell shows which", t.HeaderLocation(), ambiguousCell),
+	return m, ask(workload.Errorf(workload.Invalid, "%s: cannot tell whether %q has a thousands separator or a decimal mark", t.HeaderLocation(), ambiguousCell),
 		question{key: "decimal", values: []string{"comma", "point"}})
 }
 

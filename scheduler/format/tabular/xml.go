@@ -60,10 +60,10 @@ func readMarketDocument(name, text string) (*Table, error) {
 		return nil, workload.Errorf(workload.Invalid, "%s: not XML: %w", name, err).Hint("ask its publisher for CSV or JSON")
 	}
 	if len(doc.Reason) > 0 {
-		return nil, workload.Errorf(workload.Invalid, "%s: the publisher answers: %s", name, strings.TrimSpace(doc.Reason[0].Text))
+		return nil, workload.Errorf(workload.Invalid, "%s: the publisher returned an error: %s", name, strings.TrimSpace(doc.Reason[0].Text))
 	}
 	if doc.XMLName.Local != "Publication_MarketDocument" {
-		return nil, workload.Errorf(workload.Invalid, "%s: XML with the root %q is not read", name, doc.XMLName.Local).Hint("ask its publisher for CSV or JSON; of ENTSO-E take prices, document type A44")
+		return nil, workload.Errorf(workload.Invalid, "%s: XML with the root %q is not supported", name, doc.XMLName.Local).Hint("ask its publisher for CSV or JSON; from ENTSO-E, request prices, document type A44")
 	}
 	t := &Table{Name: name, Columns: []string{"time", "price", "sequence", "contract", "auction", "area", "resolution", "unit"}, machineWritten: true, Unordered: true}
 	var b budget
@@ -86,7 +86,7 @@ func readMarketDocument(name, text string) (*Table, error) {
 			}
 			for _, point := range p.Points {
 				if point.Position < next || point.Position > last {
-					return nil, workload.Errorf(workload.Invalid, "%s: position %d of the period from %s is out of place", name, point.Position, p.Start)
+					return nil, workload.Errorf(workload.Invalid, "%s: position %d of the period from %s is out of order or out of range", name, point.Position, p.Start)
 				}
 				for ; s.Curve == "A03" && price != "" && next < point.Position; next++ {
 					add(next, price)

@@ -57,7 +57,7 @@ func zoneInName(text string) (*time.Location, error) {
 		case prevailingZones[w] != "":
 			return time.LoadLocation(prevailingZones[w])
 		case strings.Contains(" EST CST MST PST IST BST AST HST ET CT MT PT ", " "+word+" "):
-			return nil, fmt.Errorf("%q may be more than one zone", word)
+			return nil, fmt.Errorf("time zone %q is ambiguous", word)
 		}
 	}
 	for _, m := range bracketedText.FindAllStringSubmatch(text, -1) {

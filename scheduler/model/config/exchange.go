@@ -37,9 +37,9 @@ func (f *Feed) Exchange(theirs, ours string) (inverse bool, err error) {
 	a, b, pair := Pair(f.Unit)
 	switch {
 	case f.FX != "":
-		return false, workload.Errorf(workload.Invalid, "is itself converted").Hint("for a rate of two steps write its pair as unit, and via: %s in place of fx", f.FX)
+		return false, workload.Errorf(workload.Invalid, "sets fx itself, so it cannot be used as an exchange rate").Hint("for a two-step rate, set unit to the currency pair, and use via: %s instead of fx", f.FX)
 	case f.Unit != "" && !pair:
-		return false, workload.Errorf(workload.Invalid, "gives %s, which is no exchange rate", f.Unit).Hint("write unit: %s/%s and currency: %s in it", ours, theirs, ours)
+		return false, workload.Errorf(workload.Invalid, "gives %s, which is not an exchange rate", f.Unit).Hint("write unit: %s/%s and currency: %s in that Feed", ours, theirs, ours)
 	case pair && (a != theirs || b != ours) && (a != ours || b != theirs):
 		return false, workload.Errorf(workload.Invalid, "gives %s, which does not convert %s into %s", f.Unit, theirs, ours).
 			Hint("name a feed with both currencies, or let via name the feed with the second step")
@@ -48,8 +48,8 @@ func (f *Feed) Exchange(theirs, ours string) (inverse bool, err error) {
 	case f.Currency == theirs:
 		return true, nil
 	case f.Currency == "":
-		return false, workload.Errorf(workload.Invalid, "does not say in which currency its number is").
-			Hint("write currency: %s in it if the number is the price of 1 %s, or currency: %s if it is the price of 1 %s", ours, theirs, theirs, ours)
+		return false, workload.Errorf(workload.Invalid, "does not specify the currency of its value").
+			Hint("write currency: %s in that Feed if the number is the price of 1 %s, or currency: %s if it is the price of 1 %s", ours, theirs, theirs, ours)
 	}
 	return false, workload.Errorf(workload.Invalid, "is in %s, which is neither %s nor %s", f.Currency, theirs, ours)
 }
@@ -160,7 +160,7 @@ const minRate = 1000
 func PlausibleRate(micro int64, money, of string) error {
 	text := "1 " + of + " for " + workload.Decimal(micro, 6) + " " + money
 	if micro <= 0 {
-		return workload.Errorf(workload.Invalid, "%s, which is no exchange rate", text)
+		return workload.Errorf(workload.Invalid, "%s, which is not an exchange rate", text)
 	}
 	m, known1 := magnitudes[money]
 	n, known2 := magnitudes[of]
@@ -175,7 +175,7 @@ func PlausibleRate(micro int64, money, of string) error {
 		}
 	}
 	if micro < minRate {
-		return workload.Errorf(workload.Invalid, "%s, which has too few digits to count by", text).Hint("name a feed that says how many %s 1 %s costs", of, money)
+		return workload.Errorf(workload.Invalid, "%s, which has too few digits for an accurate conversion", text).Hint("name a feed that says how many %s 1 %s costs", of, money)
 	}
 	return nil
 }

@@ -16,14 +16,14 @@ func TestExchangeRates(t *testing.T) {
 		{"EUR", "unit: USD/MWh, fx: r", "currency: USD, sources: [{value: 1.08}]", ""}, // per euro, as the ECB has it
 		{"USD", "unit: JPY/kWh, fx: r", "currency: JPY, unit: USD/JPY, sources: [{value: 151.2}]", ""},
 		{"USD", "unit: USD/MWh, fx: r", "currency: JPY, unit: USD/JPY, sources: [{value: 151.2}]", ""}, // nothing to convert
-		{"USD", "unit: EUR/MWh, fx: r", "unit: EUR/USD, sources: [{value: 1.08}]", `"r" does not say in which currency its number is`},
+		{"USD", "unit: EUR/MWh, fx: r", "unit: EUR/USD, sources: [{value: 1.08}]", `"r" does not specify the currency of its value`},
 		{"USD", "unit: EUR/MWh, fx: r", "currency: USD, unit: GBP/USD, sources: [{value: 1.3}]", "does not convert EUR into USD"},
 		{"USD", "unit: EUR/MWh, fx: r", "currency: GBP, sources: [{value: 1.3}]", "neither EUR nor USD"},
-		{"USD", "unit: EUR/MWh, fx: r", "unit: USD/MWh, sources: [{value: 1.3}]", "no exchange rate"},
+		{"USD", "unit: EUR/MWh, fx: r", "unit: USD/MWh, sources: [{value: 1.3}]", "not an exchange rate"},
 		{"USD", "unit: JPY/kWh, fx: r", "currency: USD, sources: [{value: 151.2}]", "1 JPY for 151.200000 USD, which is not plausible"},
-		{"USD", "unit: EUR/MWh, fx: r", "currency: USD, sources: [{value: 0}]", "no exchange rate"},
+		{"USD", "unit: EUR/MWh, fx: r", "currency: USD, sources: [{value: 0}]", "not an exchange rate"},
 		{"USD", "unit: KRW/kWh, fx: r", "currency: USD, sources: [{value: 0.000724}]", "too few digits"},
-		{"USD", "unit: EUR/MWh, fx: r", "currency: USD, fx: power, sources: [{value: 1.08}]", "is itself converted"},
+		{"USD", "unit: EUR/MWh, fx: r", "currency: USD, fx: power, sources: [{value: 1.08}]", "sets fx itself"},
 		{"USD", "unit: EUR/MWh, fx: power", "currency: USD, sources: [{value: 1.08}]", "is the feed itself"},
 		{"USD", "fx: r", "currency: USD, sources: [{value: 1.08}]", "their currency is not given"},
 		{"USD", "unit: EUR/MWh", "currency: USD, sources: [{value: 1.08}]", "name the exchange rate's feed in fx"},

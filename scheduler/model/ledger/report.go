@@ -156,10 +156,10 @@ func (b *Book) Check() error {
 	for _, h := range b.Hours {
 		for _, l := range h.Lines {
 			if l.EstimatedWattMillis > l.WattMillis {
-				return workload.Errorf(workload.Internal, "ledger: the hour of %d has more energy estimated at %s than there is", h.At, l.Site)
+				return workload.Errorf(workload.Internal, "ledger: the hour of %d has more estimated energy at %s than total energy", h.At, l.Site)
 			}
 			if l.UnpricedWattMillis > l.WattMillis || l.UnpricedMining > l.Millis {
-				return workload.Errorf(workload.Internal, "ledger: the hour of %d has more without a price at %s than there is", h.At, l.Site)
+				return workload.Errorf(workload.Internal, "ledger: the hour of %d has an unpriced amount at %s above the total", h.At, l.Site)
 			}
 		}
 	}

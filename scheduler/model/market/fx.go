@@ -53,7 +53,7 @@ func rateOf(set *config.Set, quotes Quotes, feed, currency string, now workload.
 	for i, l := range legs {
 		q, fresh := quotes.Fresh(set, l.Feed, now)
 		if !fresh || q.Unit != UnitPrice {
-			return c, workload.Errorf(workload.Unavailable, "%q gives no fresh exchange rate, so that prices in %s are not known in %s", l.Feed, c.Currency, set.Cluster().Currency)
+			return c, workload.Errorf(workload.Unavailable, "%q has no recent exchange rate, so prices in %s cannot be converted to %s", l.Feed, c.Currency, set.Cluster().Currency)
 		}
 		if err := checkRate(l, q.Observation); err != nil {
 			return c, workload.Errorf(workload.Invalid, "%q says %w", l.Feed, err)

@@ -73,7 +73,7 @@ func TestConvert(t *testing.T) {
 			t.Errorf("a price %d hours after its exchange rate: fresh %t", hours, fresh)
 		}
 	}
-	if _, err := Convert(set, rates, Observation{Feed: "power", Value: 1, Unit: UnitEnergy}, now+49*workload.HourMillis); err == nil || !strings.Contains(err.Error(), "no fresh exchange rate") {
+	if _, err := Convert(set, rates, Observation{Feed: "power", Value: 1, Unit: UnitEnergy}, now+49*workload.HourMillis); err == nil || !strings.Contains(err.Error(), "no recent exchange rate") {
 		t.Errorf("converted by an old rate: %v", err)
 	}
 	if _, err := Convert(set, Quotes{}, Observation{Feed: "power", Value: 1, Unit: UnitEnergy}, now); err == nil {
@@ -95,7 +95,7 @@ func TestARateOfTwoSteps(t *testing.T) {
 		{"1.178", "0.438"}:      "1 USD = 2.0000 GBP",
 		{"1.178", "1178"}:       "not plausible",
 		{", via: dollar", ""}:   "let via name the feed with the second step",
-		{"via:", "fx:"}:         "via: dollar in place of fx",
+		{"via:", "fx:"}:         "via: dollar instead of fx",
 		{", unit: EUR/GBP", ""}: "needs the pair",
 		{"currency: USD", "currency: USD, unit: CHF/USD"}: "does not convert EUR into USD",
 	} {

@@ -26,13 +26,13 @@ func (b BearerIssued) ValidAt(now workload.Instant) bool { return b.Expires == 0
 // provider may not use the name of a local token.
 func (s *State) applyBearer(c BearerIssued) Result {
 	if c.ID == "" {
-		return refuse(workload.Errorf(workload.Invalid, "a token without id was issued"))
+		return refuse(workload.Errorf(workload.Invalid, "cannot issue a token without an id"))
 	}
 	if c.Login {
 		for _, b := range s.Bearers { // Any match refuses, so order does not matter.
 			if !b.Login && b.Name == c.Name {
-				return refuse(workload.Errorf(workload.Denied, "%.128q is somebody who has a token of this cluster", c.Name).
-					Hint("an admin revokes that token, or takes the name from another claim: --oidc-name"))
+				return refuse(workload.Errorf(workload.Denied, "the name %.128q is already used by a token of this cluster", c.Name).
+					Hint("ask an admin to revoke that token, or to take the name from another claim: --oidc-name"))
 			}
 		}
 		maps.DeleteFunc(s.Bearers, func(_ string, b BearerIssued) bool { return b.Login && !b.ValidAt(s.Wall) })
@@ -84,11 +84,11 @@ func (s *State) applyRemove(c NodeRemoved) Result {
 	case !workload.ValidName(string(c.Node)) || (!known && !c.Revoke):
 		return refuse(workload.Errorf(workload.NotFound, "there is no node %.80q", c.Node).Hint("sluice node list"))
 	case !c.Revoke && !node.Silent:
-		return refuse(workload.Errorf(workload.Conflict, "node %s still answers, and would come back at once", c.Node).
-			Hint("stop its agent first, or shut it out: sluice node remove %s --revoke", c.Node))
+		return refuse(workload.Errorf(workload.Conflict, "node %s is still responding and would rejoin immediately", c.Node).
+			Hint("stop its agent first, or revoke its access: sluice node remove %s --revoke", c.Node))
 	case !c.Revoke && len(s.jobsOn(node)) > 0:
-		return refuse(workload.Errorf(workload.Conflict, "job %s may still run on node %s, until its lease is over", s.jobsOn(node)[0], c.Node).
-			Hint("wait, or where it is certainly off: sluice node fence %s", c.Node))
+		return refuse(workload.Errorf(workload.Conflict, "job %s may still run on node %s, until its lease expires", s.jobsOn(node)[0], c.Node).
+			Hint("wait, or if you are sure that the node is off: sluice node fence %s", c.Node))
 	}
 	if c.Revoke {
 		shut := maps.Clone(s.Shut) // Views share the old map.

@@ -79,8 +79,8 @@ func TestTheLastAdminTokenStays(t *testing.T) {
 	} {
 		c.replans(Command{Bearer: &b})
 	}
-	c.refuses("without id", Command{Bearer: &BearerIssued{}})
-	c.refuses("has a token", Command{Bearer: &BearerIssued{ID: "x", Name: "root", Login: true}})
+	c.refuses("without an id", Command{Bearer: &BearerIssued{}})
+	c.refuses("already used by a token", Command{Bearer: &BearerIssued{ID: "x", Name: "root", Login: true}})
 	c.refuses("no valid admin", Command{Revoke: &TokensRevoked{ID: "root"}})
 	c.refuses("no such token", Command{Revoke: &TokensRevoked{ID: "stale"}})
 	c.s.Tokens.Put("join", Token{})
@@ -99,7 +99,7 @@ func TestANodeGoesOnlyWhenNothingCanRunOnIt(t *testing.T) {
 	}
 	c.refuses("no node", remove("x", false))
 	c.refuses("no node", remove("", true))
-	c.refuses("still answers", remove("a", false))
+	c.refuses("still responding", remove("a", false))
 	c.do(Command{Silent: &NodesSilent{Nodes: []workload.NodeID{"a", "b"}}})
 	c.do(Command{Cancel: &JobCancelled{Job: job}})
 	c.refuses("may still run", remove("a", false))
@@ -141,7 +141,7 @@ func TestASettingChangesOnlyFromItsLastValue(t *testing.T) {
 	for _, name := range []string{"a", "b"} {
 		c.replans(Command{Setting: &SettingChanged{Name: name, Sealed: []byte("x")}})
 	}
-	c.refuses("no name", Command{Setting: &SettingChanged{}})
+	c.refuses("invalid setting name", Command{Setting: &SettingChanged{}})
 	c.refuses("meanwhile", Command{Setting: &SettingChanged{Name: "a"}})
 	for name, s := range c.s.Settings {
 		c.replans(Command{Setting: &SettingChanged{Name: name, Over: s.Index}})

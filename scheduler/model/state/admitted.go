@@ -24,7 +24,7 @@ func (s *State) CheckWaiting(tenant workload.TenantName, more, limit int) *workl
 	if waiting+more <= limit {
 		return nil
 	}
-	return workload.Errorf(workload.Exhausted, "tenant %s has %d waiting jobs, and %d more would pass its limit of %d", tenant, waiting, more, limit).
+	return workload.Errorf(workload.Exhausted, "tenant %s has %d waiting jobs, and %d more would exceed its limit of %d", tenant, waiting, more, limit).
 		Hint("submit them when others have started, or have an admin raise limits.waitingJobs of the Tenant")
 }
 

@@ -47,8 +47,8 @@ func (s *State) checkTime(c Command) *workload.Error {
 		old, now workload.Instant
 	}{{"market clock", s.At, c.At}, {"clock", s.Wall, c.Wall}} {
 		if t.old > 0 && t.now > t.old+MaxLeap || t.now > lastInstant {
-			return workload.Errorf(workload.Invalid, "the proposer's %s says %d, the log has reached %d: it is too far ahead", t.name, t.now, t.old).
-				Hint("correct the clock of the server that leads")
+			return workload.Errorf(workload.Invalid, "the proposer's %s (%d) is too far ahead of the log's time (%d)", t.name, t.now, t.old).
+				Hint("correct the leader's clock")
 		}
 	}
 	return nil
@@ -127,7 +127,7 @@ func (s *State) dispatch(c Command) Result {
 		return s.applyPlan(*c.Plan)
 	case c.Server != nil:
 		if c.Server.ID == "" {
-			return refuse(workload.Errorf(workload.Invalid, "a server without id announced itself"))
+			return refuse(workload.Errorf(workload.Invalid, "cannot register a server without an id"))
 		}
 		s.Servers[c.Server.ID] = *c.Server
 		return Result{}

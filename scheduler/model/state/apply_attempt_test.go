@@ -93,7 +93,7 @@ func TestARequestsIDServesOneContent(t *testing.T) {
 	c.refuses(`"mine" was used for job 1`, submit("b"))
 	expect.Equal(t, "an index is refused twice", c.s.Apply(c.s.Index, submit("a")).Error != "", true)
 	c.refuses("0 bodies", Command{})
-	c.refuses("without id", Command{Server: &ServerAnnounced{}})
+	c.refuses("without an id", Command{Server: &ServerAnnounced{}})
 	c.refuses("not registered", Command{Events: &WorkloadsReported{Node: "x"}})
 }
 

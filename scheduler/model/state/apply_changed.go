@@ -18,7 +18,7 @@ func (s *State) applyChanged(c JobChanged) Result {
 	case j.Phase.Final():
 		return refuse(workload.Errorf(workload.Conflict, "job %d has already %s", c.Job, j.Phase).Hint("to run it again, submit it again"))
 	case c.Over != j.Changes:
-		return refuse(workload.Errorf(workload.Conflict, "job %d was changed meanwhile", c.Job).Hint("look at it and try again: sluice job show %d", c.Job))
+		return refuse(workload.Errorf(workload.Conflict, "job %d was modified concurrently", c.Job).Hint("review it and try again: sluice job show %d", c.Job))
 	}
 	if err := j.CheckChangeable(); err != nil {
 		return refuse(err)
@@ -38,8 +38,8 @@ func (s *State) applyChanged(c JobChanged) Result {
 	runs := live && (a.Phase != workload.Stopping || !s.supportsJobControl() || spec.Limits.Lease != j.Spec.Limits.Lease)
 	if runs {
 		if path := changedFixedField(j.Spec, spec); path != "" {
-			return refuse(workload.FieldErrorf(workload.Conflict, path, "job %d is running, and this cannot be changed until it has left its devices", c.Job).
-				Hint("sluice job requeue --hold %d lets it save and leave; change it then, and release it", c.Job))
+			return refuse(workload.FieldErrorf(workload.Conflict, path, "job %d is running, and this field cannot be changed until the job has stopped", c.Job).
+				Hint("stop the job with sluice job requeue --hold %d, then update and release it", c.Job))
 		}
 	} else if err := s.Fits(spec); err != nil {
 		return refuse(err)
@@ -55,7 +55,7 @@ func (s *State) applyChanged(c JobChanged) Result {
 		spec.After = after
 	}
 	if spec.Group != nil != (j.Spec.Group != nil) || (spec.Group != nil && spec.Group.First != j.Spec.Group.First) {
-		return refuse(workload.Errorf(workload.Invalid, "group: job %d cannot join or leave one; only group.parallel can be changed", c.Job))
+		return refuse(workload.Errorf(workload.Invalid, "group: job %d cannot join or leave a job array; only group.parallel can be changed", c.Job))
 	}
 	if spec.NotBefore != j.Spec.NotBefore {
 		s.forfeitEarlyWait(&j)

@@ -34,13 +34,13 @@ func (s *State) applyFence(c NodeFenced, by string) Result {
 	case !ok:
 		return refuse(workload.Errorf(workload.NotFound, "node %s is not registered", c.Node))
 	case c.Boot == "" || c.Boot != node.Boot:
-		return refuse(workload.Errorf(workload.Conflict, "node %s has registered with another boot than %q since", c.Node, c.Boot).
+		return refuse(workload.Errorf(workload.Conflict, "node %s has rebooted since boot %q", c.Node, c.Boot).
 			Hint("no fence is needed: the work of the old boot has ended"))
 	case node.fencedNow():
 		return Result{}
 	case !node.Silent:
-		return refuse(workload.Errorf(workload.Conflict, "node %s still answers, so it is not off", c.Node).
-			Hint("cut its power; it is unknown after 10 s of silence and can be fenced then"))
+		return refuse(workload.Errorf(workload.Conflict, "node %s is still responding, so it cannot be fenced", c.Node).
+			Hint("power the node off, wait 10 s until its state is unknown, then fence it"))
 	}
 	node.Fenced, node.FencedBy = c.Boot, by
 	s.putNode(node)

@@ -27,7 +27,7 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 		return refuse(err)
 	}
 	if len(c.Indices) > s.maxArray() {
-		return refuse(workload.Errorf(workload.Invalid, "array.indices: %d are more than %d", len(c.Indices), s.maxArray()))
+		return refuse(workload.Errorf(workload.Invalid, "array.indices: got %d indices, but the limit is %d", len(c.Indices), s.maxArray()))
 	}
 	if err := s.CheckWaiting(spec.Tenant, max(len(c.Indices), 1), c.MaxWaiting); err != nil {
 		return refuse(err)

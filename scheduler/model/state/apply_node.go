@@ -162,7 +162,7 @@ func (s *State) applyRelease(c DeviceReleased) Result {
 	case !ok:
 		return refuse(workload.Errorf(workload.NotFound, "there is no device %s", c.Device).Hint("sluice gpu list"))
 	case d.Health != workload.InQuarantine:
-		return refuse(workload.Errorf(workload.Conflict, "device %s is %s, so it waits for nobody", c.Device, d.Health))
+		return refuse(workload.Errorf(workload.Conflict, "device %s is %s, so there is nothing to release", c.Device, d.Health))
 	}
 	d.Released = s.Index
 	s.put(d)
@@ -215,7 +215,7 @@ func (s *State) applyLost(c AttemptLost) Result {
 		}
 	}
 	if len(silent) == 0 {
-		return refuse(workload.Errorf(workload.Conflict, "every node of attempt %d of job %d is heard", c.Attempt, c.Job))
+		return refuse(workload.Errorf(workload.Conflict, "every node of attempt %d of job %d is still responding", c.Attempt, c.Job))
 	}
 	for _, n := range silent {
 		s.endHere(c.Job, n, "lease")

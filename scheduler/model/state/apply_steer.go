@@ -22,13 +22,13 @@ func (s *State) applySteer(c JobSteered, actor string) Result {
 	case c.Suspend != c.Resume && !c.Hold && !c.Release && !c.Requeue:
 		return s.applySuspend(j, c.Suspend, actor)
 	case c.Suspend || c.Resume || c.Hold && c.Release || c.Requeue && c.Release || !c.Hold && !c.Release && !c.Requeue:
-		return refuse(workload.Errorf(workload.Invalid, "job %d: one of hold, release and requeue, or requeue with hold", c.Job))
+		return refuse(workload.Errorf(workload.Invalid, "job %d: specify one of hold, release and requeue, or requeue with hold", c.Job))
 	case j.Phase.Final() && c.Requeue && (c.Key != "" || c.Ended):
 		return s.requeueEnded(j, c, actor)
 	case j.Phase.Final():
 		return refuse(workload.Errorf(workload.Conflict, "job %d has already %s", c.Job, j.Phase).Hint("to run it again, submit it again"))
 	case c.Requeue && j.Phase != workload.Active:
-		return refuse(workload.Errorf(workload.Conflict, "job %d does not run: it is %s", c.Job, j.Phase))
+		return refuse(workload.Errorf(workload.Conflict, "job %d is not running: it is %s", c.Job, j.Phase))
 	case c.Release && !j.Held:
 		return Result{Job: c.Job}
 	}

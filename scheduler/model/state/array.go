@@ -64,7 +64,7 @@ func waitsAlike(a, b *Job) bool {
 func (s *State) findIndex(text string) (workload.JobID, *workload.Error) {
 	first, index, _ := strings.Cut(text, "_")
 	if strings.ContainsAny(index, "[*") {
-		return 0, workload.Errorf(workload.Invalid, "%q stands for several jobs", text).Hint("name one index, as %s_1; scancel and scontrol take several", first)
+		return 0, workload.Errorf(workload.Invalid, "%q matches several jobs", text).Hint("name one index, as %s_1; scancel and scontrol take several", first)
 	}
 	array, err := workload.ParseJobID(first)
 	found := workload.JobID(0)

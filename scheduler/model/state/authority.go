@@ -52,9 +52,9 @@ func (s *State) applyAuthority(c AuthorityChanged) Result {
 	}[c.Step]
 	switch {
 	case !slices.Contains(before, a.Step):
-		return refuse(workload.Errorf(workload.Conflict, "the authority cannot be %q now: the next one is %q", c.Step, a.Step).Hint("sluice cluster authority"))
+		return refuse(workload.Errorf(workload.Conflict, "cannot move the certificate authority rotation to step %q: the current step is %q", c.Step, a.Step).Hint("sluice cluster authority"))
 	case c.Step == AuthorityTrusted && (len(c.CA) == 0 || len(c.Key) == 0 || len(c.From) == 0):
-		return refuse(workload.Errorf(workload.Invalid, "the next authority lacks a certificate or its key"))
+		return refuse(workload.Errorf(workload.Invalid, "the next certificate authority lacks a certificate or its key"))
 	case c.Step == AuthorityTrusted:
 		c.Keepers = a.Keepers
 		a.AuthorityChanged = c

@@ -28,7 +28,7 @@ func (s *State) predecessor(from workload.AttemptID, next workload.Spec) (Job, b
 	late := !live && s.At-a.Ended <= lateSuccessor
 	switch {
 	case (live || late) && j.Phase == workload.Cancelled && j.Reason.Code != workload.CodeContinued:
-		return j, false, workload.Errorf(workload.Conflict, "job %d was cancelled, and submits no successor", j.ID).Hint("submit it from outside the job to start a new chain")
+		return j, false, workload.Errorf(workload.Conflict, "job %d was cancelled, so it cannot submit a successor", j.ID).Hint("submit it from outside the job to start a new chain")
 	case late && (!j.Phase.Final() || i < len(j.Attempts)-1 || j.Reason.Code == workload.CodeContinued):
 		return j, false, workload.Errorf(workload.Conflict, "job %d was queued again or has a successor already", j.ID).Hint("sluice job show %d", j.ID)
 	}

@@ -63,9 +63,9 @@ func TestWhichPaymentsEnterTheBooks(t *testing.T) {
 	for _, p := range []ledger.Payment{
 		{Kind: ledger.Paid, Nano: 1}, {Kind: ledger.Paid, Coin: "KAS"}, {Kind: ledger.Sent, Coin: "KAS", Nano: 1}, {Kind: "gift", Coin: "KAS", Nano: 1, Import: "i"},
 	} {
-		c.refuses("is no payment", Command{Payments: &PaymentsReported{Payments: []ledger.Payment{p}}})
+		c.refuses("invalid payment", Command{Payments: &PaymentsReported{Payments: []ledger.Payment{p}}})
 	}
-	c.refuses("more than", Command{Payments: &PaymentsReported{Payments: make([]ledger.Payment, MaxPayments+1)}})
+	c.refuses("exceed the limit", Command{Payments: &PaymentsReported{Payments: make([]ledger.Payment, MaxPayments+1)}})
 	good := []ledger.Payment{
 		{Kind: ledger.Paid, Coin: "KAS", Nano: 1}, {Kind: ledger.Sent, Coin: "KAS", Nano: 1, Tx: "t", Import: "i"}, {Kind: ledger.Charged, Coin: "KAS", Nano: 1, Import: "i"},
 	}
@@ -73,7 +73,7 @@ func TestWhichPaymentsEnterTheBooks(t *testing.T) {
 	expect.Equal(t, "sheet", c.s.TakeSheet(), &ledger.Sheet{At: c.at, Payments: good, Imports: []ledger.Import{{ID: "i", Index: c.s.Index, At: c.at}, {ID: "h", Undone: true, UndoneAt: c.at}}})
 	expect.Equal(t, "the next sheet", c.s.TakeSheet(), nil)
 	for _, m := range []MinerWork{{Coin: "KAS", Millis: 1, Hash: 1}, {Device: "a/0", Millis: 1, Hash: 1}, {Device: "a/0", Coin: "KAS", Hash: 1}, {Device: "a/0", Coin: "KAS", Millis: 1, Hash: 1, Real: -1}} {
-		c.refuses("is nothing", Command{Handed: &WorkDelivered{Miners: []MinerWork{m}}})
+		c.refuses("invalid miner report", Command{Handed: &WorkDelivered{Miners: []MinerWork{m}}})
 	}
 }
 
@@ -95,7 +95,7 @@ func TestBackdatedTermsAskForNewBills(t *testing.T) {
 		return Command{Backdated: &TermsBackdated{Spans: []Backdate{{Of: site, From: begin + from, Until: begin + until}}}}
 	}
 	c.refuses("no tariff", Command{Backdated: &TermsBackdated{Tariff: "x"}})
-	c.refuses("not begun", backdate(100, 200))
+	c.refuses("in the future", backdate(100, 200))
 	c.replans(backdate(10, 50))
 	c.replans(backdate(20, 30))
 	c.replans(backdate(20, 30))

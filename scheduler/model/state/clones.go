@@ -67,7 +67,7 @@ func (s *State) CheckMachine(c NodeRegistered) *workload.Error {
 			Hint("join it under a name of its own: docs/admin/install.md#cloned-disks")
 	}
 	if s.mayBeOtherMachine(node, c.Host) && len(s.jobsOn(node)) > 0 {
-		return workload.Errorf(workload.Conflict, "jobs of node %s may still run on %s, so another machine must wait for their lease", c.Node, node.Host.Name).
+		return workload.Errorf(workload.Conflict, "jobs of node %s may still run on %s, so another machine must wait for their lease to expire", c.Node, node.Host.Name).
 			Hint("if that machine is off: sluice node fence %s", c.Node)
 	}
 	return nil
@@ -83,7 +83,7 @@ func (s *State) mayBeOtherMachine(node Node, host Host) bool {
 
 func (s *State) applyClone(c CloneSeen) Result {
 	if node, known := s.Nodes.Get(c.Node); !known || node.Boot == c.Boot {
-		return refuse(workload.Errorf(workload.Conflict, "node %s runs on no other machine", c.Node))
+		return refuse(workload.Errorf(workload.Conflict, "node %s is not running on another machine", c.Node))
 	}
 	s.forgetClones(func(old Clone) bool { return old.Node == c.Node && s.isMachine(old, c.Boot, c.Host) })
 	earlier := slices.DeleteFunc(slices.Clone(s.Clones), func(old Clone) bool { return old.Node != c.Node })

@@ -29,17 +29,17 @@ type ClosedMonth struct {
 func (s *State) applyClosed(c MonthClosed, by string) Result {
 	name := MonthName(c.Month)
 	if old, closed := s.ClosedMonth(c.Month); closed {
-		return refuse(workload.Errorf(workload.Conflict, "%s was closed by %s", name, old.By).Hint("sluice report months"))
+		return refuse(workload.Errorf(workload.Conflict, "%s was already closed by %s", name, old.By).Hint("sluice report months"))
 	}
 	switch {
 	case c.Month%100 < 1 || c.Month%100 > 12 || c.Digest == "":
-		return refuse(workload.Errorf(workload.Invalid, "%d is no month, or its books have no digest", c.Month))
+		return refuse(workload.Errorf(workload.Invalid, "%d is not a valid month, or its books have no digest", c.Month))
 	case s.At < MonthEnd(s.Policy, c.Month):
-		return refuse(workload.Errorf(workload.Conflict, "%s is not over at every site", name))
+		return refuse(workload.Errorf(workload.Conflict, "%s has not ended at every site yet", name))
 	case s.awaitsBills(c.Month):
-		return refuse(workload.Errorf(workload.Conflict, "the last charges of %s are not booked yet", name).Hint("close it again"))
+		return refuse(workload.Errorf(workload.Conflict, "the last charges of %s are not booked yet", name).Hint("try closing the month again"))
 	case c.Through < s.Late:
-		return refuse(workload.Errorf(workload.Conflict, "a price of an hour that is over came while %s was added up", name).Hint("close it again"))
+		return refuse(workload.Errorf(workload.Conflict, "a late price arrived while %s was being closed", name).Hint("try closing the month again"))
 	}
 	return s.signMonth(ClosedMonth{MonthClosed: c, By: by, At: s.Wall})
 }
@@ -54,8 +54,8 @@ func (s *State) signMonth(c ClosedMonth) Result {
 		others = slices.Delete(others, i, i+1)
 		if old.Digest == c.Digest {
 			if old.By == c.By {
-				return refuse(workload.Errorf(workload.Conflict, "%s has closed %s already, and it takes a second person", c.By, MonthName(c.Month)).
-					Hint("somebody else of finance or an admin: sluice report close %s", MonthName(c.Month)))
+				return refuse(workload.Errorf(workload.Conflict, "%s has closed %s already; a second person must approve", c.By, MonthName(c.Month)).
+					Hint("ask another finance user or admin to run: sluice report close %s", MonthName(c.Month)))
 			}
 			c.By, c.Note, second = old.By+", "+c.By, cmp.Or(c.Note, old.Note), true
 		}

@@ -33,11 +33,11 @@ const MaxDeliveredRows = 5000
 
 func (s *State) applyDeliveredWork(c WorkDelivered) Result {
 	if len(c.Miners) > MaxDeliveredRows {
-		return refuse(workload.Errorf(workload.Invalid, "%d miners are more than the %d of one command", len(c.Miners), MaxDeliveredRows))
+		return refuse(workload.Errorf(workload.Invalid, "%d miners exceed the limit of %d per command", len(c.Miners), MaxDeliveredRows))
 	}
 	for _, m := range c.Miners {
 		if m.Device == "" || m.Coin == "" || min(m.Millis, m.Hash) <= 0 || min(m.Real, m.Accepted, m.Rejected) < 0 {
-			return refuse(workload.Errorf(workload.Invalid, "%+v is nothing that a miner can have done", m))
+			return refuse(workload.Errorf(workload.Invalid, "invalid miner report %+v", m))
 		}
 	}
 	if s.memo.sheet == nil {

@@ -96,7 +96,7 @@ func (s *State) CheckDocuments(tenant workload.TenantName, added, limit int64) *
 	if live+added <= limit {
 		return nil
 	}
-	return workload.Errorf(workload.Exhausted, "the documents of tenant %s count %d KiB, and %d KiB more would pass its limit of %d KiB", tenant, live>>10, (added+1023)>>10, limit>>10).
+	return workload.Errorf(workload.Exhausted, "the documents of tenant %s use %d KiB, and %d KiB more would exceed its limit of %d KiB", tenant, live>>10, (added+1023)>>10, limit>>10).
 		Hint("submit similar jobs as one array, put large settings into a file, wait until jobs have ended, or have an admin raise limits.documents of the Tenant")
 }
 

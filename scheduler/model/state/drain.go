@@ -127,7 +127,7 @@ func (s *State) closedTo(id workload.DeviceID, use workload.UseKind) bool {
 // checkDrainable returns an error unless all nodes can accept a new drain or resume order.
 func (s *State) checkDrainable(nodes []workload.NodeID) *workload.Error {
 	if len(nodes) == 0 {
-		return workload.Errorf(workload.Invalid, "no node is named").Hint("sluice node list")
+		return workload.Errorf(workload.Invalid, "no node specified").Hint("sluice node list")
 	}
 	for _, id := range nodes {
 		n, ok := s.Nodes.Get(id)
@@ -135,7 +135,7 @@ func (s *State) checkDrainable(nodes []workload.NodeID) *workload.Error {
 		case !ok:
 			return workload.Errorf(workload.NotFound, "there is no node %.80q", id).Hint("sluice node list")
 		case n.Drain != nil && n.Drain.Step == workload.StepUpdating && !n.Silent:
-			return workload.Errorf(workload.Conflict, "node %s runs its update command", id).Hint("wait for it with sluice node wait %s, or end the command on the node", id)
+			return workload.Errorf(workload.Conflict, "node %s is still running its update command", id).Hint("wait for it with sluice node wait %s, or end the command on the node", id)
 		}
 	}
 	return nil
@@ -144,11 +144,11 @@ func (s *State) checkDrainable(nodes []workload.NodeID) *workload.Error {
 func (s *State) applyDrain(c NodesDrained, by string) Result {
 	switch {
 	case c.Within != nil && (*c.Within < 0 || c.Within.Milliseconds() > int64(MaxLeap)):
-		return refuse(workload.Errorf(workload.Invalid, "the time to drain within must be between 0 and a year"))
+		return refuse(workload.Errorf(workload.Invalid, "the drain deadline must be between 0 and a year"))
 	case c.AtOnce < 0:
 		return refuse(workload.Errorf(workload.Invalid, "the number of nodes at once must not be negative"))
 	case (c.AtOnce > 0 || c.Stay) && !c.Serviced():
-		return refuse(workload.Errorf(workload.Invalid, "nodes take turns, or stay drained after a test, only with an update or a reboot").Hint("add --update or --reboot"))
+		return refuse(workload.Errorf(workload.Invalid, "draining in batches, or staying drained after the test, requires an update or a reboot").Hint("add --update or --reboot"))
 	}
 	if err := s.checkDrainable(c.Nodes); err != nil {
 		return refuse(err)
@@ -193,7 +193,7 @@ func (s *State) applyServiced(c NodeServiced) Result {
 		s.setStrikes(c.Node, nil)
 		s.startWaitingDrains()
 	default:
-		return refuse(workload.Errorf(workload.Invalid, "%.40q is no step of a maintenance", c.Step))
+		return refuse(workload.Errorf(workload.Invalid, "unknown maintenance step %.40q", c.Step))
 	}
 	return Result{}
 }

@@ -15,8 +15,8 @@ func TestNodesTakeTurnsInAMaintenance(t *testing.T) {
 		return Command{Drain: &NodesDrained{Nodes: all, Reason: "r", DrainTerms: terms}}
 	}
 	c.refuses("between 0", drain(DrainTerms{Within: new(-time.Second)}))
-	c.refuses("only with", drain(DrainTerms{AtOnce: 1}))
-	c.refuses("only with", drain(DrainTerms{Stay: true}))
+	c.refuses("requires an update", drain(DrainTerms{AtOnce: 1}))
+	c.refuses("requires an update", drain(DrainTerms{Stay: true}))
 	c.refuses("x", Command{Drain: &NodesDrained{Nodes: []workload.NodeID{"x"}}})
 	c.refuses("x", Command{Resume: &NodesResumed{Nodes: []workload.NodeID{"x"}}})
 	c.do(drain(DrainTerms{Reboot: true, Stay: true, AtOnce: 1, Within: new(time.Second)}))
@@ -54,7 +54,7 @@ func TestOnlyAMissingAndIdleDeviceIsForgotten(t *testing.T) {
 	c := founded(t)
 	forget := func(ids ...workload.DeviceID) Command { return Command{Forget: &DevicesForgotten{Devices: ids}} }
 	c.running([]workload.DeviceID{"b/1"})
-	c.refuses("no device is named", forget())
+	c.refuses("no device specified", forget())
 	c.refuses("still lists", forget("a/1"))
 	c.register("a", 1)
 	c.register("b", 1)

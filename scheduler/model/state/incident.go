@@ -75,11 +75,11 @@ func (s *State) applyTaken(c IncidentTaken, actor string) Result {
 	}
 	switch {
 	case c.Key == "":
-		return refuse(workload.Errorf(workload.Invalid, "no incident is named"))
+		return refuse(workload.Errorf(workload.Invalid, "no incident specified"))
 	case c.Drop:
 		i.Owner, i.Note, i.Taken = "", "", 0
 	case i.Owner != "" && i.Owner != actor:
-		return refuse(workload.Errorf(workload.Conflict, "%s has %s", i.Owner, c.Key).Hint("sluice incident drop %s, if %s no longer sees to it", c.Key, i.Owner))
+		return refuse(workload.Errorf(workload.Conflict, "%s has already taken incident %s", i.Owner, c.Key).Hint("sluice incident drop %s, if %s is no longer handling it", c.Key, i.Owner))
 	default:
 		i.Owner, i.Note, i.Taken = actor, c.Note, s.At
 	}

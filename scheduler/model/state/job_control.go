@@ -57,7 +57,7 @@ func (s *State) applySuspend(j Job, suspend bool, actor string) Result {
 	a, _ := j.Current()
 	switch {
 	case j.Phase != workload.Active || a.Phase != workload.Running:
-		return refuse(workload.Errorf(workload.Conflict, "job %d does not run", j.ID).Hint("sluice explain job %d gives its state", j.ID))
+		return refuse(workload.Errorf(workload.Conflict, "job %d is not running", j.ID).Hint("sluice explain job %d gives its state", j.ID))
 	case suspend == (a.Suspended != 0):
 		return Result{Job: j.ID}
 	case suspend:
@@ -87,7 +87,7 @@ func (s *State) applyIdle(j Job, c Idleness) Result {
 	a, _ := j.Current()
 	limits := j.Spec.Limits
 	if j.Phase != workload.Active || a.Number != c.Attempt || a.Phase != workload.Running || a.Suspended != 0 || limits.Idle == 0 || (c.Over && a.IdleUntil == 0) {
-		return refuse(workload.Errorf(workload.Conflict, "attempt %d of job %d has changed meanwhile", c.Attempt, j.ID))
+		return refuse(workload.Errorf(workload.Conflict, "attempt %d of job %d was modified concurrently", c.Attempt, j.ID))
 	}
 	why := workload.Why(workload.CodeIdle, workload.FigLimit.Of(limits.Idle))
 	switch {
@@ -115,7 +115,7 @@ const requeuePause = 5 * time.Second
 // requeueEnded puts a job that has ended back into the queue, as Slurm does. It resumes from its checkpoint.
 func (s *State) requeueEnded(j Job, c JobSteered, actor string) Result {
 	if j.Completing() { // This also keeps a SIGTERM handler from undoing the cancellation.
-		return refuse(workload.Errorf(workload.Conflict, "job %d was cancelled, and has not left its devices yet", j.ID).Hint("requeue it once it has: sluice job wait %d", j.ID))
+		return refuse(workload.Errorf(workload.Conflict, "job %d was cancelled, but is still stopping", j.ID).Hint("requeue it once it has stopped: sluice job wait %d", j.ID))
 	}
 	if err := s.Fits(j.Spec); err != nil {
 		return refuse(err)

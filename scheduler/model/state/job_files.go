@@ -74,7 +74,7 @@ func (s *State) SeedOf(spec workload.Spec) (*Seed, *Attempt, *workload.Error) {
 	}
 	if earlier.Spec.Tenant != spec.Default().Tenant || earlier.Spec.Run.User != spec.Run.User {
 		return nil, nil, workload.FieldErrorf(workload.Invalid, field, "job %s has another tenant or run.user, whose files this job cannot read", id).
-			Hint("give both jobs the same")
+			Hint("give both jobs the same tenant and run.user")
 	}
 	if len(earlier.CopySources()) == 0 {
 		return nil, nil, workload.FieldErrorf(workload.Invalid, field, "job %s has reported no checkpoint with a path", id).

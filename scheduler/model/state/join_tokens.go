@@ -22,7 +22,7 @@ func (t Token) UsesLeft() int {
 
 func (s *State) applyToken(c TokenIssued) Result {
 	if s.Tokens.Has(c.ID) {
-		return refuse(workload.Errorf(workload.Conflict, "join token %s exists", c.ID))
+		return refuse(workload.Errorf(workload.Conflict, "join token %s already exists", c.ID))
 	}
 	s.Tokens.Put(c.ID, Token{TokenIssued: c})
 	return Result{}
@@ -59,7 +59,7 @@ func (s *State) consumeShared(t Token, a Admission) Result {
 	case a.Key != "" && slices.Contains(t.Admitted, a): // The first answer was lost.
 		return Result{Role: t.Role}
 	case t.UsesLeft() == 0:
-		return refuse(workload.Errorf(workload.Denied, "join token %s has admitted all its %d machines", t.ID, t.Uses).Hint("ask an admin for a new one"))
+		return refuse(workload.Errorf(workload.Denied, "join token %s has reached its limit of %d machines", t.ID, t.Uses).Hint("ask an admin for a new one"))
 	case s.nameTaken(t, a.Name):
 		return refuse(workload.Errorf(workload.Denied, "the name %s is taken, and join token %s admits only new machines", a.Name, t.ID).
 			Hint("give this machine another name; to replace %s, ask an admin for a token with that name", a.Name))

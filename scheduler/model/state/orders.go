@@ -92,7 +92,7 @@ func (s *State) Edition() Edition { return Edition{s.Revision, s.newestOrder} }
 
 // StalePolicyError returns the error for a change that was planned against another edition of the policy.
 func StalePolicyError(number int64) *workload.Error {
-	return workload.Errorf(workload.Conflict, "the policy changed after revision %d", number).Hint("plan again against the policy of now")
+	return workload.Errorf(workload.Conflict, "the policy changed after revision %d", number).Hint("plan again against the current policy")
 }
 
 // Order returns the latest order for an Override.
@@ -121,7 +121,7 @@ func (s *State) applyOrders(c OrdersGiven, actor string, at workload.Instant) Re
 		key := config.Key{Kind: config.KindOverride, Name: g.Name}
 		switch _, there := s.Policy.Get(key); {
 		case !workload.ValidName(g.Name) || seen[g.Name]:
-			return refuse(workload.Errorf(workload.Invalid, "%.80q names no order, or two", g.Name))
+			return refuse(workload.Errorf(workload.Invalid, "override name %.80q is invalid or duplicated", g.Name))
 		case g.Override == nil && !there:
 			return refuse(workload.Errorf(workload.NotFound, "there is no policy document %s", key).Hint("sluice policy get"))
 		}

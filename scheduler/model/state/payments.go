@@ -33,12 +33,12 @@ const MaxPayments = 2000
 
 func (s *State) applyPayments(c PaymentsReported, by string) Result {
 	if len(c.Payments) > MaxPayments {
-		return refuse(workload.Errorf(workload.Invalid, "%d payments are more than the %d of one command", len(c.Payments), MaxPayments))
+		return refuse(workload.Errorf(workload.Invalid, "%d payments exceed the limit of %d per command", len(c.Payments), MaxPayments))
 	}
 	for _, p := range c.Payments {
 		movement := p.Import != "" && (p.Kind == ledger.Sent || p.NeedsSettlement())
 		if p.Coin == "" || p.Nano <= 0 || (!p.IsReceipt() && !movement) {
-			return refuse(workload.Errorf(workload.Invalid, "%q of %d billionths of %q is no payment", p.Kind, p.Nano, p.Coin))
+			return refuse(workload.Errorf(workload.Invalid, "invalid payment: kind %q, %d billionths of coin %q", p.Kind, p.Nano, p.Coin))
 		}
 	}
 	sheet := s.memo.sheet

@@ -56,8 +56,8 @@ func (s *State) CheckLocation(c NodeRegistered) error {
 	if c.Hall != "" {
 		move += " --hall " + string(c.Hall)
 	}
-	return workload.Errorf(workload.Conflict, "node %s belongs in %s, and its agent says %s", c.Node, formatLocation(p.Site, p.Hall), formatLocation(c.Site, c.Hall)).
-		Hint("correct --site and --hall of the agent; if the node has moved, an admin types: %s", move)
+	return workload.Errorf(workload.Conflict, "node %s belongs in %s, but its agent reports %s", c.Node, formatLocation(p.Site, p.Hall), formatLocation(c.Site, c.Hall)).
+		Hint("correct --site and --hall of the agent; if the node has moved, ask an admin to run: %s", move)
 }
 
 // MovesUnasked reports whether a node names a location that is neither its last nor one that an admin allowed.

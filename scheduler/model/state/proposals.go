@@ -61,11 +61,11 @@ func (s *State) applyProposed(c ChangeProposed, by string) Result {
 	same := slices.IndexFunc(waiting, func(p Proposal) bool { return p.Digest == c.Digest })
 	switch {
 	case by == "" || c.Digest == "" || c.Life <= 0:
-		return refuse(workload.Errorf(workload.Invalid, "a proposal needs a person, a digest and a life"))
+		return refuse(workload.Errorf(workload.Invalid, "a proposal needs a person, a digest and a lifetime"))
 	case same >= 0:
-		return refuse(workload.Errorf(workload.Conflict, "%s has proposed the same change, and it waits", waiting[same].By).Hint("another person: sluice policy approve %d", waiting[same].ID))
+		return refuse(workload.Errorf(workload.Conflict, "%s has proposed the same change, which is awaiting approval", waiting[same].By).Hint("have a second person run: sluice policy approve %d", waiting[same].ID))
 	case len(waiting) >= maxProposals:
-		return refuse(workload.Errorf(workload.Exhausted, "%d changes wait already", len(waiting)).Hint("sluice policy proposals"))
+		return refuse(workload.Errorf(workload.Exhausted, "too many proposals: %d changes are already awaiting approval", len(waiting)).Hint("sluice policy proposals"))
 	}
 	s.Proposals = append(waiting, Proposal{ChangeProposed: c, ID: s.Index, By: by, At: s.Wall, Expires: s.Wall + c.Life})
 	return Result{}
@@ -74,7 +74,7 @@ func (s *State) applyProposed(c ChangeProposed, by string) Result {
 func (s *State) applyProposalDecision(c ProposalDecided, by string) Result {
 	p, waits := s.Proposal(c.ID)
 	if !waits {
-		return refuse(workload.Errorf(workload.NotFound, "no change %d waits", c.ID).Hint("sluice policy proposals"))
+		return refuse(workload.Errorf(workload.NotFound, "change %d is not awaiting approval", c.ID).Hint("sluice policy proposals"))
 	}
 	i := slices.IndexFunc(s.Proposals, func(o Proposal) bool { return o.ID == c.ID })
 	others := slices.Delete(slices.Clone(s.Proposals), i, i+1)

@@ -16,7 +16,7 @@ func TestAServiceRecordsItsChangesAndItsFirstReadyReplica(t *testing.T) {
 		c.replans(Command{Scaled: &s})
 	}
 	c.refuses("name", Command{Service: &ServiceApplied{}})
-	c.refuses("would pass its limit", Command{Service: &ServiceApplied{Spec: spec, MaxDocuments: 1}})
+	c.refuses("would exceed its limit", Command{Service: &ServiceApplied{Spec: spec, MaxDocuments: 1}})
 	c.do(Command{Service: &ServiceApplied{Spec: spec, MaxDocuments: 1 << 20}})
 	expect.Equal(t, "created", service().Created, c.at)
 	expect.Equal(t, "its document counts", c.s.CheckDocuments("default", 1<<20, 1<<20) != nil, true)

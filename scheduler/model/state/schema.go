@@ -150,7 +150,7 @@ func (s *State) Agreed() int { return max(s.Schema, Version4) }
 
 func (s *State) applyRaise(c SchemaRaised) Result {
 	if c.To > SchemaVersion {
-		return refuse(workload.Errorf(workload.Invalid, "version %d of the commands is not known here", c.To))
+		return refuse(workload.Errorf(workload.Invalid, "command schema version %d is not supported by this server", c.To))
 	}
 	if c.New && s.Schema == 0 {
 		s.Founded = c.To

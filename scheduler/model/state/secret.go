@@ -54,16 +54,16 @@ func (s *State) applySecret(c SecretChanged, by string) Result {
 	old, known := s.Secrets[n.Key()]
 	switch {
 	case !workload.ValidName(c.Name) || (c.Tenant != "" && c.Person != "") || c.Policy != (c.Tenant == "" && c.Person == ""):
-		return refuse(workload.Errorf(workload.Invalid, "%q is not a secret of one tenant or one person", c.Name))
+		return refuse(workload.Errorf(workload.Invalid, "secret %q has an invalid name or owner", c.Name))
 	case !known && (c.Sealed == nil || c.Over != 0):
 		return refuse(workload.Errorf(workload.NotFound, "there is no secret %s", c.Name).Hint("sluice secret list"))
 	case c.Over != 0 && c.Over != old.Version:
-		return refuse(workload.Errorf(workload.Conflict, "secret %s was set anew meanwhile", c.Name))
+		return refuse(workload.Errorf(workload.Conflict, "secret %s was modified concurrently", c.Name))
 	case !known && c.Limit > 0 && s.secretsBeside(n) >= c.Limit:
-		return refuse(workload.Errorf(workload.Exhausted, "%s may have %d secrets, and no more", n.owner(), c.Limit).
+		return refuse(workload.Errorf(workload.Exhausted, "%s has reached the limit of %d secrets", n.owner(), c.Limit).
 			Hint("sluice secret delete NAME, or have an admin raise limits.secrets of the Tenant"))
 	case !known && c.Limit == 0 && len(s.Secrets) >= SecretsKept:
-		return refuse(workload.Errorf(workload.Exhausted, "the cluster has %d secrets, and keeps no more", SecretsKept).Hint("sluice secret delete NAME"))
+		return refuse(workload.Errorf(workload.Exhausted, "the cluster has reached the limit of %d secrets", SecretsKept).Hint("sluice secret delete NAME"))
 	}
 	secrets := maps.Clone(s.Secrets) // Views share the old map.
 	switch {

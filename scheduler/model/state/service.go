@@ -152,7 +152,7 @@ func (s *State) applyService(c ServiceApplied, actor string) Result {
 }
 
 func serviceChanged(id workload.ServiceID) *workload.Error {
-	return workload.Errorf(workload.Conflict, "service %s was changed meanwhile", id).Hint("look at it and try again: sluice service show %s", id)
+	return workload.Errorf(workload.Conflict, "service %s was modified concurrently", id).Hint("review it and try again: sluice service show %s", id)
 }
 
 // roomForService refuses a service that would pass the limits of its tenant or the cluster.
@@ -173,12 +173,12 @@ func (s *State) roomForService(spec workload.ServiceSpec, limits *ServiceLimits)
 	}
 	switch {
 	case own >= ServicesOfTenant:
-		return workload.Errorf(workload.Exhausted, "tenant %s has %d services, and may have no more", tenant, own).Hint("sluice service delete NAME")
+		return workload.Errorf(workload.Exhausted, "tenant %s has %d services and has reached its limit", tenant, own).Hint("sluice service delete NAME")
 	case others >= ServicesKept:
-		return workload.Errorf(workload.Exhausted, "the cluster has %d services, and keeps no more", ServicesKept).Hint("sluice service delete NAME")
+		return workload.Errorf(workload.Exhausted, "the cluster has reached the limit of %d services", ServicesKept).Hint("sluice service delete NAME")
 	case replicas+spec.Replicas.Max > ReplicasOfTenant:
-		return workload.Errorf(workload.Exhausted, "the other services of tenant %s may have %d replicas, and all together at most %d", tenant, replicas, ReplicasOfTenant).
-			Hint("lower replicas.max here or there")
+		return workload.Errorf(workload.Exhausted, "the other services of tenant %s can already scale to %d replicas; the limit for all its services is %d", tenant, replicas, ReplicasOfTenant).
+			Hint("lower replicas.max in this or another service")
 	}
 	return nil
 }
@@ -189,11 +189,11 @@ func (l ServiceLimits) check(spec workload.ServiceSpec, old Service, services, r
 	tenant, grows := spec.Job.Tenant, spec.Replicas.Max > old.Spec.Replicas.Max
 	switch {
 	case l.Services > 0 && old.Revision == 0 && services >= l.Services:
-		return workload.Errorf(workload.Exhausted, "tenant %s has %d services, and may have no more", tenant, services).
+		return workload.Errorf(workload.Exhausted, "tenant %s has %d services and has reached its limit", tenant, services).
 			Hint("sluice service delete NAME, or have an admin raise limits.services of the Tenant")
 	case l.Replicas > 0 && grows && replicas+spec.Replicas.Max > l.Replicas:
-		return workload.Errorf(workload.Exhausted, "the other services of tenant %s may have %d replicas, and all together at most %d", tenant, replicas, l.Replicas).
-			Hint("lower replicas.max here or there, or have an admin raise limits.replicas of the Tenant")
+		return workload.Errorf(workload.Exhausted, "the other services of tenant %s can already scale to %d replicas; the limit for all its services is %d", tenant, replicas, l.Replicas).
+			Hint("lower replicas.max in this or another service, or have an admin raise limits.replicas of the Tenant")
 	}
 	return nil
 }
@@ -239,7 +239,7 @@ func (s *State) applyServiceScaled(c ServiceScaled) Result {
 	case !known || c.Over != svc.Index:
 		return refuse(serviceChanged(c.Service))
 	case c.Wanted < svc.Spec.Replicas.Min || c.Wanted > svc.Spec.Replicas.Max || c.Start < 0 || c.Start > c.Wanted:
-		return refuse(workload.Errorf(workload.Invalid, "service %s cannot want %d replicas and start %d", c.Service, c.Wanted, c.Start))
+		return refuse(workload.Errorf(workload.Invalid, "invalid replica counts for service %s: %d desired, %d to start", c.Service, c.Wanted, c.Start))
 	}
 	svc.endTrial(c.Result, c.Reason)
 	svc.Bindings = bind(c.Bindings, s.NextJob)

@@ -24,7 +24,7 @@ type SettingChanged struct {
 
 func (s *State) applySetting(c SettingChanged) Result {
 	if !workload.ValidName(c.Name) {
-		return refuse(workload.Errorf(workload.Invalid, "%q is no name of a setting", c.Name))
+		return refuse(workload.Errorf(workload.Invalid, "invalid setting name %q", c.Name))
 	}
 	if s.Settings[c.Name].Index != c.Over {
 		return refuse(workload.Errorf(workload.Conflict, "another server has changed the setting %s meanwhile", c.Name))

@@ -47,7 +47,7 @@ const shadowDaysKept = 366
 func (s *State) applyShadow(c Shadow) Result {
 	if old := s.Shadow; old != nil && old.Of == c.Of {
 		if c.Until < old.Until { // The command comes from a deposed leader.
-			return refuse(workload.Errorf(workload.Conflict, "the record of the second policy has newer hours already"))
+			return refuse(workload.Errorf(workload.Conflict, "the record of the trial policy (Shadow) already has newer hours"))
 		}
 		kept := slices.DeleteFunc(slices.Clone(old.Days), func(d ShadowDay) bool { return len(c.Days) > 0 && d.InForce.At >= c.Days[0].InForce.At })
 		c.Days = append(kept, c.Days...)

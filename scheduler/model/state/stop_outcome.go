@@ -70,7 +70,7 @@ const stalledExitCode = 124
 func (s *State) applyStalled(j Job, attempt int) Result {
 	a, _ := j.Current()
 	if j.Phase != workload.Active || a.Number != attempt || a.Phase != workload.Running || a.Suspended != 0 || j.Spec.Limits.Stall == 0 {
-		return refuse(workload.Errorf(workload.Conflict, "attempt %d of job %d has changed meanwhile", attempt, j.ID))
+		return refuse(workload.Errorf(workload.Conflict, "attempt %d of job %d was modified concurrently", attempt, j.ID))
 	}
 	a.Code = stalledExitCode
 	s.halt(j.ID, a, workload.Why(workload.CodeStalled, workload.FigLimit.Of(j.Spec.Limits.Stall)))

@@ -105,7 +105,7 @@ const TargetDaysKept = 10 * 366
 func (s *State) applyTargets(c TargetsReported) Result {
 	for i, t := range c.Targets {
 		if t.Name == "" || t.Day == "" || slices.ContainsFunc(c.Targets[:i], func(o TargetStatus) bool { return o.Name == t.Name }) {
-			return refuse(workload.Errorf(workload.Invalid, "an account of the targets names %q twice, or no day for it", t.Name))
+			return refuse(workload.Errorf(workload.Invalid, "invalid target report: target %q is unnamed, duplicated or has no day", t.Name))
 		}
 	}
 	out := make(map[string]TargetRecord, len(s.Targets)+len(c.Targets))

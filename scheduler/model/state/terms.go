@@ -189,7 +189,7 @@ func (s *State) applyBackdated(c TermsBackdated) Result {
 		case docs == nil:
 			return refuse(workload.Errorf(workload.NotFound, "there is no %s, or it names no price", span.Of).Hint("sluice policy get %s", span.Of.Kind))
 		case span.From >= until:
-			return refuse(workload.Errorf(workload.Invalid, "these days have not begun"))
+			return refuse(workload.Errorf(workload.Invalid, "cannot reprice days in the future"))
 		}
 		var before, after []Terms
 		resumed := Terms{} // These terms are in force at the end of the span.

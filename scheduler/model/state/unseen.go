@@ -52,7 +52,7 @@ type DevicesForgotten struct {
 
 func (s *State) applyForget(c DevicesForgotten) Result {
 	if len(c.Devices) == 0 {
-		return refuse(workload.Errorf(workload.Invalid, "no device is named").Hint("sluice gpu list"))
+		return refuse(workload.Errorf(workload.Invalid, "no device specified").Hint("sluice gpu list"))
 	}
 	for _, id := range c.Devices {
 		d, ok := s.Devices.Get(id)
@@ -60,9 +60,9 @@ func (s *State) applyForget(c DevicesForgotten) Result {
 		case !ok:
 			return refuse(workload.Errorf(workload.NotFound, "there is no device %.80q", id).Hint("sluice gpu list"))
 		case d.Use.Kind != workload.Offline && !unseen(d.Device):
-			return refuse(workload.Errorf(workload.Conflict, "node %s still lists device %s, so it would come back", d.Node, id).Hint("take it out first, or let it rest: sluice gpu park %s", id))
+			return refuse(workload.Errorf(workload.Conflict, "node %s still lists device %s, so it would come back", d.Node, id).Hint("remove the device from the node first, or park it: sluice gpu park %s", id))
 		case d.Busy || d.Leaving != 0 || d.Assigned.Kind == workload.Training:
-			return refuse(workload.Errorf(workload.Conflict, "work may still run on device %s", id).Hint("sluice gpu park %s ends it", id))
+			return refuse(workload.Errorf(workload.Conflict, "work may still run on device %s", id).Hint("stop the work first: sluice gpu park %s", id))
 		}
 	}
 	for _, id := range c.Devices {

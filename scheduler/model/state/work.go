@@ -29,7 +29,7 @@ func (c WorkReported) validate() *workload.Error {
 		}
 	}
 	if size > workload.MaxWorkSpans {
-		return workload.Errorf(workload.Invalid, "node %s reports %d devices and spans, and one report holds %d", c.Node, size, workload.MaxWorkSpans)
+		return workload.Errorf(workload.Invalid, "node %s reports %d devices and spans, but the limit per report is %d", c.Node, size, workload.MaxWorkSpans)
 	}
 	return nil
 }

@@ -87,7 +87,7 @@ func enrollWithToken(ctx context.Context, servers []string, token identity.JoinT
 		return nil, err
 	}
 	if trust.Pin() != token.Pin {
-		return nil, workload.Errorf(workload.Denied, "the server showed another certificate authority than the join token names")
+		return nil, workload.Errorf(workload.Denied, "the server's certificate authority does not match the join token")
 	}
 	if err := trust.With(resp.Authorities...); err != nil {
 		return nil, err
@@ -125,7 +125,7 @@ func renewExpired(ctx context.Context, servers []string, cred *identity.Credenti
 		if kind := workload.KindOf(err); kind != workload.Unavailable && kind != workload.NotLeader {
 			return err
 		}
-		slog.Warn("this node's certificate has run out, and no server answers yet", "since", cred.Leaf().NotAfter, "err", err)
+		slog.Warn("this node's certificate has expired, and no server answers yet", "since", cred.Leaf().NotAfter, "err", err)
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -137,7 +137,7 @@ func renewExpired(ctx context.Context, servers []string, cred *identity.Credenti
 
 // askForCertificate tries each server until one answers.
 func askForCertificate(ctx context.Context, servers []string, conf *tls.Config, req *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
-	err := error(workload.Errorf(workload.Invalid, "no server is named").Hint("give --servers host:port"))
+	err := error(workload.Errorf(workload.Invalid, "no server specified").Hint("give --servers host:port"))
 	for _, addr := range servers {
 		var conn *grpc.ClientConn
 		if conn, err = grpc.NewClient("passthrough:///"+addr, wire.Route(addr), grpc.WithTransportCredentials(credentials.NewTLS(conf))); err != nil {
