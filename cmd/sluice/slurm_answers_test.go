@@ -108,7 +108,7 @@ func TestScontrolAnswersAsSlurm(t *testing.T) {
 	f.answers(told{
 		{"scontrol show hostlist n[1,3],n2", "n[1,3,2]", "", 0},
 		{"scontrol show hostlistsorted n10,n2,n1", "n[1-2,10]", "", 0},
-		{"scontrol show hostlist", "", "names no nodes", 1},
+		{"scontrol show hostlist", "", "no nodes specified", 1},
 		{"scontrol show hostnames", "", "host list is empty", 0},
 		{"scontrol wait_job 105", "", "Nodes are ready for job 105", 0},
 		{"scontrol wait_job 101", "", "Job 101 no longer running", 1},

@@ -21,7 +21,7 @@ func TestSbatchSaysWhatIsWrong(t *testing.T) {
 		"--wrap":                 "--wrap: needs a value",
 		"--nonsense":             "--nonsense: is not an option",
 		"/no/such.sh":            "sbatch: error: Unable to open file /no/such.sh: no such file",
-		program:                  "it is a program\n  next: sbatch --wrap '" + program + "' runs it",
+		program:                  "it is a binary file\n  next: sbatch --wrap '" + program + "' runs it",
 		"--wrap=true " + program: "exclude each other",
 	} {
 		if out, errs, code := f.run(append([]string{"sbatch"}, strings.Fields(args)...)...); code == 0 || out != "" || !strings.Contains(errs, want) {

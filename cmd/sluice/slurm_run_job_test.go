@@ -12,7 +12,7 @@ import (
 func TestStepsGoToTheJobThatIsNamed(t *testing.T) {
 	t.Parallel()
 	f := newSlurmFront(t, "slurm")
-	for id, want := range map[string]string{"101": "Invalid job id specified", "99999": "Invalid job id specified", "x": "Invalid job id specified", "107": "stands for"} {
+	for id, want := range map[string]string{"101": "Invalid job id specified", "99999": "Invalid job id specified", "x": "Invalid job id specified", "107": "jobs of an array"} {
 		if out, errs, code := f.run("srun", "--jobid="+id, "--overlap", "true"); code == 0 || out != "" || !strings.Contains(errs, want) {
 			t.Errorf("--jobid=%s: %d %q %q, want %s", id, code, out, errs, want)
 		}

@@ -279,7 +279,7 @@ func TestSlurmToolsSayWhatTheyLeaveOut(t *testing.T) {
 		{"sacct -o jobid,maxvmsize", "sacct: warning: not recorded, and left empty: MaxVMSize", 0},
 		{"sacct -n -j 101.0", "sacct: warning: 101.0: what srun starts is not recorded apart", 0},
 		{"scontrol show reservation tuesday", "Reservation tuesday not found", 1},
-		{"scontrol h 105", "scontrol h: is not built", 1},
+		{"scontrol h 105", "scontrol h is not supported", 1},
 		{"sacct -o nothing", "Invalid field requested: \"nothing\"", 1},
 		{"sacct -S yesterday-ish", "Invalid time specification: yesterday-ish", 1},
 		{"scancel --signal=FOO 105", `scancel: error: signal: "FOO" is none`, 1},
@@ -289,7 +289,7 @@ func TestSlurmToolsSayWhatTheyLeaveOut(t *testing.T) {
 		{"scancel", "No job identification provided", 1},
 		{"scancel -n", "option requires an argument -- 'n'", 1},
 		{"sinfo -T", "Sluice has no reservations", 1},
-		{"scontrol show burstbuffer", "scontrol show burstbuffer: is not built", 1},
+		{"scontrol show burstbuffer", "scontrol show burstbuffer is not supported", 1},
 		{"scontrol show job 999", "slurm_load_jobs error: Invalid job id specified", 1},
 	} {
 		_, errs, code := f.run(strings.Fields(tt.args)...)

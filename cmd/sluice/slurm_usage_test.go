@@ -49,7 +49,7 @@ Cost by bid: 0.0110 USD
 		code       int
 	}{
 		{"sstat", "You didn't give me any jobs to stat", 1}, {"sstat -j 90", "no steps running for job 90", 0}, {"sstat -j 999", "couldn't get steps for job 999", 1},
-		{"sacct --units=X", "Invalid --units=X", 1}, {"seff 999", "Job not found", 2}, {"seff", "takes one job", 1},
+		{"sacct --units=X", "Invalid --units=X", 1}, {"seff 999", "Job not found", 2}, {"seff", "requires exactly one job id", 1},
 	} {
 		if _, errs, code := f.run(strings.Fields(tt.line)...); code != tt.code || !strings.Contains(errs, tt.says) {
 			t.Errorf("%s: exit code %d, %q; want %d, %q", tt.line, code, errs, tt.code, tt.says)

@@ -185,7 +185,7 @@ func TestTwoAgentsOfOneName(t *testing.T) {
 	}
 	twin := c.h.start("agent-twin", []string{"SLUICE_JOIN_TOKEN=" + token}, args...)
 	poll(t, 30*time.Second, "the second is refused", func() (bool, string) {
-		return strings.Contains(twin.log(), "another agent already speaks for node n1"), twin.log()
+		return strings.Contains(twin.log(), "another agent is already connected as node n1"), twin.log()
 	})
 	for end := time.Now().Add(lease + grace + slack); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		if !first.lives() {

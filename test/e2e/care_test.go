@@ -37,7 +37,7 @@ func TestCareOfServers(t *testing.T) {
 		a := admin.run("", "doctor")
 		return a.code == 0 && strings.Contains(a.out, "all 3 voters") && strings.Contains(a.out, "all 1 answer"), a.out + a.err
 	})
-	if a := admin.run("", "node", "fence", "n1", "--yes"); a.code != 4 || !strings.Contains(a.err, "still answers") {
+	if a := admin.run("", "node", "fence", "n1", "--yes"); a.code != 4 || !strings.Contains(a.err, "is still responding") {
 		t.Errorf("fencing a node that is heard: exit code %d, %s", a.code, a.err)
 	}
 	// Power off: the agent and all that it started are gone at one instant.

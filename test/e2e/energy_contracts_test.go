@@ -30,7 +30,7 @@ func TestGuideToEnergyContracts(t *testing.T) {
 	}
 	prints(`floor +demo/tank .* \(heat\): kept`, "status")
 	prints(`grid +demo +pays 0.1036 USD/h`, "status") // 21 kW at 43,200 USD per MW-year
-	prints(`takes no calls`, "site", "call", "heat", "today", "-y")
+	prints(`accepts no curtailments`, "site", "call", "heat", "today", "-y")
 	prints(`applied`, "site", "curtail", "--to", "1kW", "--for", "5m", "-y")
 	prints(`curtail-demo +\d+ +ended `, "policy", "get", "override")
 	prints(`applied`, "site", "curtail", "--to", "1kW", "-y")

@@ -53,7 +53,7 @@ func TestPartsOfAGPU(t *testing.T) {
 				t.Errorf("%s: %+v", gres, a)
 			}
 		}
-		if a := s.tool("sbatch", "--gres=gpu:v1001of4:2", "--wrap", "true"); a.code == 0 || !strings.Contains(a.err, "only parts fit") {
+		if a := s.tool("sbatch", "--gres=gpu:v1001of4:2", "--wrap", "true"); a.code == 0 || !strings.Contains(a.err, "only GPU slices fit") {
 			t.Errorf("a gang on shares: %+v", a)
 		}
 	})

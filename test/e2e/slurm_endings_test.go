@@ -77,7 +77,7 @@ func TestJobsEndResumeAndWaitAsTheirOwnersExpect(t *testing.T) {
 		}
 		s.writes(next+".out", "up")
 		s.does("scancel", next)
-		s.writes(next+".out", "was cancelled, and submits no successor")
+		s.writes(next+".out", "was cancelled, so it cannot submit a successor")
 		s.says("CANCELLED", "squeue", "-h", "-t", "all", "-j", next, "-o", "%T")
 		if left, out := s.does("squeue", "-h", "-n", "chain"), s.read(next+".out"); left != "" || strings.Contains(out, "USR1") {
 			t.Errorf("after the cancel: %s\n%s", left, out)

@@ -45,7 +45,7 @@ func TestWorkWithARunningJob(t *testing.T) {
 		os.Remove(heard)
 		poll(t, time.Minute, "a signal by way of "+s.id, func() (bool, string) {
 			a := cli.run("", "slurm", "scancel", "--signal=USR1", id)
-			if a.err != "" && !strings.Contains(a.err, "cut off") { // as by an election, which nobody waits for
+			if a.err != "" && !strings.Contains(a.err, "disconnected before") { // as by an election, which nobody waits for
 				t.Errorf("a signal by way of %s: %+v", s.id, a)
 			}
 			return a.code == 0, a.err
@@ -91,7 +91,7 @@ func TestWorkWithARunningJob(t *testing.T) {
 func (c cli) visit(stdin string, args ...string) (a answer) {
 	c.h.t.Helper()
 	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(time.Second) {
-		if a = c.run(stdin, args...); !strings.Contains(a.err, "is cut") {
+		if a = c.run(stdin, args...); !strings.Contains(a.err, "was lost") {
 			break
 		}
 	}

@@ -54,7 +54,7 @@ func TestPaymentsAsPoolsExportThem(t *testing.T) {
 		"ViaBTC, what was paid": {`{"data": [{"id": 266, "coin": "BTC", "amount": "0.001", "address": "bc1q", "tx": "00802e", "create_time": 1793500757}]}`, ReadOptions{}, "2026-11-01T02:39 BTC 1000000 paid  00802e"},
 		"Braiins":               {"date,total_reward,mining_reward,bos_plus_reward,referral_bonus,referral_reward\n1793491200,0.00120000,0.00110000,0.00010000,0,0\n", ReadOptions{Coin: "btc"}, "2026-11-01T00:00 BTC 1200000 credited"},
 		"days without a zone are asked about": {"Day,Total Earnings (BTC),Hashrate (PH/s)\n2026-11-01,0.5,12\n", ReadOptions{},
-			"asks: export.csv:2: \"2026-11-01\" names no zone\ngive --zone Europe/Berlin, or the zone that is meant"},
+			"asks: export.csv:2: \"2026-11-01\" has no time zone\ngive --zone Europe/Berlin, or the zone that is meant"},
 		"Foundry": {"Day (UTC),Sub Account,Total Earnings (BTC),Hashrate (PH/s)\n2026-11-01,hall-1,0.5,12\n", ReadOptions{}, "2026-11-01T00:00 BTC 500000000 credited hall-1"},
 		"Electrum": {"transaction_hash,label,confirmations,value,fiat_value,fee,fiat_fee,timestamp\naa,,12,0.5,100.00,,,2026-11-01 10:00\nbb,rent,12,-0.1,20.00,0.0001,,2026-11-02 10:00\n", ReadOptions{Coin: "BTC", Zone: "Europe/Berlin"},
 			"2026-11-01T09:00 BTC 500000000 paid  aa"},
