@@ -39,7 +39,7 @@ func TestBackupsBySchedule(t *testing.T) {
 	}
 	g.backup = record.BackupPlan{To: to, Every: time.Hour, Keep: 2}
 	s = g.start("s1")
-	wait.Until(g.t, "it says that the folder is not there", func() bool { return strings.Contains(s.described().Backups.GetTrouble(), "there is no folder") })
+	wait.Until(g.t, "it says that the folder is not there", func() bool { return strings.Contains(s.described().Backups.GetTrouble(), "backup directory") })
 	if s.described().Backups.NewestMs != 0 || s.described().Backups.GetTroubleSinceMs() == 0 {
 		t.Errorf("a backup that failed counts: %v", s.described().Backups)
 	}

@@ -114,7 +114,7 @@ func TestLoginByPage(t *testing.T) {
 		{map[string]any{"email": "bob@example.org", "email_verified": true, "groups": []string{"staff", "golf"}}, 200, "", []string{"GetStatus"}},
 		{map[string]any{"email": "lea@example.org", "groups": []string{"research-leads"}}, 200, "", []string{"GetStatus", "SubmitJob"}},
 		{map[string]any{"email": "nora@example.org", "groups": "north"}, 200, "", []string{"GetStatus", "ApplyPolicy"}},
-		{map[string]any{"email": "eve@example.org", "groups": []string{"golf"}}, 403, "no RoleBinding names them or a group of theirs (golf)", nil},
+		{map[string]any{"email": "eve@example.org", "groups": []string{"golf"}}, 403, "no RoleBinding names them or any of their groups (golf)", nil},
 		{map[string]any{"email": "bob@example.org", "email_verified": false, "groups": []string{"staff"}}, 403, "is not verified", nil},
 		{map[string]any{"email": "group:staff", "groups": []string{"staff"}}, 403, "sends no usable name", nil},
 		{map[string]any{"email": "node/n1", "groups": []string{"staff"}}, 403, "sends no usable name", nil},

@@ -40,7 +40,7 @@ func (d Disk) Save(w io.Writer) (_ raftlog.Found, err error) {
 	}
 	ca, err := identity.LoadCA(Restore{Dir: d.Dir, CADir: d.CADir}.caDir())
 	if err != nil {
-		return raftlog.Found{}, workload.Errorf(workload.KindOf(err), "the cluster's certificate authority: %w", err).Hint("--ca-dir names its directory, as for the server")
+		return raftlog.Found{}, workload.Errorf(workload.KindOf(err), "cannot load the cluster's certificate authority: %w", err).Hint("give the same --ca-dir as the server uses")
 	}
 	id, err := ca.ClusterID()
 	if err != nil {
@@ -61,7 +61,7 @@ func (d Disk) Recover(ctx context.Context, force bool) (self raftlog.Server, r R
 	}
 	file, err := os.CreateTemp(d.Dir, ".recovered-")
 	if err != nil {
-		return self, r, workload.Errorf(workload.Invalid, "data directory: %w", err).Hint("--data-dir names the directory of a stopped server; run it as root")
+		return self, r, workload.Errorf(workload.Invalid, "data directory: %w", err).Hint("set --data-dir to the directory of a stopped server, and run as root")
 	}
 	defer func() { err = errors.Join(err, os.Remove(file.Name())) }()
 	w := bufio.NewWriter(file)
@@ -86,7 +86,7 @@ func (d Disk) Recover(ctx context.Context, force bool) (self raftlog.Server, r R
 		}
 	}
 	if up := listening(ctx, others); !force && len(up) > 0 && len(up)+1 > len(found.Servers)/2 {
-		return self, r, workload.Errorf(workload.Conflict, "servers run at %s: with this one they are a majority, and need no recovery", strings.Join(up, ", ")).
+		return self, r, workload.Errorf(workload.Conflict, "servers are running at %s: with this one they have a quorum, so no recovery is needed", strings.Join(up, ", ")).
 			Hint("start this server; or stop them permanently, and repeat the command; --force skips this check")
 	}
 	noted := state.DeedNoted{What: "rescued", Why: fmt.Sprintf("from the disk of server %s: %s", self.ID, lastKept(found.Last, f))}
@@ -108,8 +108,8 @@ func SetAside(dir string) error {
 	case !raftlog.HasState(log):
 		return nil
 	case !raftlog.Dismissed(log):
-		return workload.Errorf(workload.Conflict, "this machine is a server already: %s holds a log", dir).
-			Hint("start it: a server that was removed then finds that out, and may join anew; if it cannot start, remove it and move that directory away; for another address: sluice cluster move")
+		return workload.Errorf(workload.Conflict, "this machine is a server already: %s contains a Raft log", dir).
+			Hint("start the server: if it was removed, it detects that and can join again; if it cannot start, remove it and move that directory away; for another address: sluice cluster move")
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {

@@ -91,7 +91,7 @@ func TestRecoveryFromOneDisk(t *testing.T) {
 		t.Errorf("while it runs: %v", err)
 	}
 	g.stop["s3"]()
-	if _, _, err := disk.Recover(t.Context(), false); workload.KindOf(err) != workload.Conflict || !strings.Contains(err.Error(), "majority") {
+	if _, _, err := disk.Recover(t.Context(), false); workload.KindOf(err) != workload.Conflict || !strings.Contains(err.Error(), "quorum") {
 		t.Errorf("while the others run: %v", err)
 	}
 	g.stop["s1"]()

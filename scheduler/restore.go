@@ -67,7 +67,7 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 	}
 	for _, e := range entries {
 		if !slices.Contains([]string{"ca", "identity", AdminToken, "lost+found", stagingDir}, e.Name()) {
-			return r, workload.Errorf(workload.Conflict, "%s holds %s: a backup is restored into an empty directory", o.Dir, e.Name()).
+			return r, workload.Errorf(workload.Conflict, "%s contains %s: a backup can only be restored into an empty directory", o.Dir, e.Name()).
 				Hint("choose another directory; only ca, a copy of the cluster's certificate authority, may be there already")
 		}
 	}
@@ -85,7 +85,7 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 		}
 	}
 	if up := listening(ctx, others); inPlace && len(up) > len(f.State.Servers)/2 {
-		return r, workload.Errorf(workload.Conflict, "servers of the old cluster run at %s, and would end when they meet the restored one", strings.Join(up, ", ")).
+		return r, workload.Errorf(workload.Conflict, "servers of the old cluster are still running at %s, and would shut down on contact with the restored server", strings.Join(up, ", ")).
 			Hint("stop them first; or let this server join them again: docs/admin/backup-and-recovery.md#a-server-comes-back")
 	}
 	noted := state.DeedNoted{What: "restored", Why: fmt.Sprintf("%s; the backup's SHA-256 is %s", lastKept(f.Index, f), f.SHA256)}
@@ -168,7 +168,7 @@ func restoreHistory(h *history.Log, f *backup.File) (err error) {
 		return err
 	}
 	if _, whole := h.Contiguous(); !whole {
-		return workload.Errorf(workload.Invalid, "the history in the backup does not reach entry %d, where its state is", f.History.Index).Hint("use an older backup")
+		return workload.Errorf(workload.Invalid, "the history in the backup does not reach entry %d, at which its state was saved", f.History.Index).Hint("use an older backup")
 	}
 	return nil
 }

@@ -103,7 +103,7 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 		_, err = sluicev1.NewPeerClient(conn).Join(ctx, &sluicev1.JoinRequest{Id: "s3", RaftAddress: s3.cluster.RaftAddress(), Schema: s3.described().Schema})
 		return workload.KindOf(wire.FromStatus(err)) == workload.Conflict
 	})
-	if !strings.Contains(err.Error(), "reads commands to version 1") || len(s2.cluster.Servers()) != 2 {
+	if !strings.Contains(err.Error(), "supports cluster versions up to 1") || len(s2.cluster.Servers()) != 2 {
 		t.Errorf("an older server asks to join: %v", err)
 	}
 }

@@ -279,7 +279,7 @@ func (s *Server) openStoreAndLog() error {
 	}
 	if err == nil && founds && len(opts.Endpoints) > 0 {
 		if err := s.store.Claim(context.Background(), ""); err != nil {
-			s.conf.Log.Warn("etcd gets this cluster's mark with the first policy", "err", err)
+			s.conf.Log.Warn("cannot mark etcd as owned by this cluster; the first policy write will do so", "err", err)
 		}
 	}
 	return err

@@ -49,7 +49,7 @@ func (f Folder) Save(next func() ([]byte, error), want string) (string, error) {
 	}
 	digest := "sha256:" + hex.EncodeToString(hash.Sum(nil))
 	if want != "" && digest != want {
-		return "", workload.Errorf(workload.Unavailable, "the code %s arrived damaged", want)
+		return "", workload.Errorf(workload.Unavailable, "code snapshot %s arrived damaged", want)
 	}
 	if err := temp.Sync(); err != nil {
 		return "", err
@@ -68,7 +68,7 @@ func receive(w io.Writer, next func() ([]byte, error)) error {
 		}
 		size += len(chunk)
 		if size > MaxArchive {
-			return workload.Errorf(workload.Invalid, "the code has more than %d MiB", MaxBytes>>20).Hint("list data and weights in .gitignore")
+			return workload.Errorf(workload.Invalid, "the code exceeds the limit of %d MiB", MaxBytes>>20).Hint("list data and weights in .gitignore")
 		}
 		if _, err := w.Write(chunk); err != nil {
 			return err

@@ -125,7 +125,7 @@ func expand(arg string, values map[string]string) (string, error) {
 		}
 		end := strings.IndexByte(arg[i:], '}')
 		if end < 0 {
-			return "", workload.Errorf(workload.Invalid, "%q opens a brace and never closes it", arg).Hint("write {{ for a literal brace")
+			return "", workload.Errorf(workload.Invalid, "%q has an unclosed brace", arg).Hint("write {{ for a literal brace")
 		}
 		name, choice, chosen := strings.Cut(arg[i+1:i+end], " ")
 		value, ok := values[name]

@@ -88,7 +88,7 @@ func compile(text, sort string) (*expr, error) {
 	now, next, operand := sum{}, signed{}, true
 	for _, w := range words {
 		if operator := w == "|" || w == "+" || w == "-" || w == "*"; operator == operand {
-			return nil, workload.Errorf(workload.Invalid, "%q has %q where %s belongs", text, w, map[bool]string{true: "a path or number", false: "one of | + - *"}[operand])
+			return nil, workload.Errorf(workload.Invalid, "%q has %q where %s is expected", text, w, map[bool]string{true: "a path or number", false: "one of | + - *"}[operand])
 		}
 		switch {
 		case operand:
@@ -105,7 +105,7 @@ func compile(text, sort string) (*expr, error) {
 		operand = !operand
 	}
 	if operand {
-		return nil, workload.Errorf(workload.Invalid, "%q ends before a path or number", text)
+		return nil, workload.Errorf(workload.Invalid, "%q is incomplete: expected a path or number", text)
 	}
 	e.alternatives = append(e.alternatives, append(now, next))
 	return e, nil
@@ -133,7 +133,7 @@ func split(text string) ([]string, error) {
 		words = append(words, b.String())
 	}
 	if quoted || len(words) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "%q is no expression", text).Hint("for example, gpus[*].hashrate H/s")
+		return nil, workload.Errorf(workload.Invalid, "%q is not a valid expression", text).Hint("for example, gpus[*].hashrate H/s")
 	}
 	return words, nil
 }
@@ -142,7 +142,7 @@ func parseTerm(w string) (term, error) {
 	if c := w[0]; c >= '0' && c <= '9' {
 		n, ok := decimal(w)
 		if !ok {
-			return term{}, workload.Errorf(workload.Invalid, "%q is no number", w)
+			return term{}, workload.Errorf(workload.Invalid, "%q is not a number", w)
 		}
 		return term{number: n}, nil
 	}
@@ -185,7 +185,7 @@ func parseStep(rest string) (step, string, error) {
 			s.index, err = strconv.Atoi(in)
 		}
 		if err != nil || s.index < -1 || s.part < -1 || !s.all && s.index < 0 && s.part < 0 {
-			return s, "", workload.Errorf(workload.Invalid, "[%s] is none of [*], [0], [;0]", in)
+			return s, "", workload.Errorf(workload.Invalid, "invalid index [%s]: must have the form [*], [0] or [;0]", in)
 		}
 		return s, after, nil
 	case '"':

@@ -49,7 +49,7 @@ func TestCommandRefusals(t *testing.T) {
 		want string
 	}{
 		{"unknown placeholder", func(o *workload.MineOrder) { o.Command = []string{"m", "{walet}"} }, "{walet}"},
-		{"open brace", func(o *workload.MineOrder) { o.Command = []string{"m", "{node"} }, "never closes"},
+		{"open brace", func(o *workload.MineOrder) { o.Command = []string{"m", "{node"} }, "unclosed brace"},
 		{"no command", func(o *workload.MineOrder) { o.Command = nil }, "no command"},
 		{"no endpoint", func(o *workload.MineOrder) { o.Endpoints = nil }, "no endpoint"},
 		{"bad endpoint", func(o *workload.MineOrder) { o.Endpoints = []string{"stratum+tcp://nohost"} }, "not host:port"},

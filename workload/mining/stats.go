@@ -79,14 +79,14 @@ func NewReader(api *workload.MinerAPI) (*Reader, error) {
 	switch a.Transport {
 	case "", "http":
 		if a.Transport = "http"; a.Send != "" {
-			return nil, workload.Errorf(workload.Invalid, "send is for transport tcp")
+			return nil, workload.Errorf(workload.Invalid, "send is only valid with transport tcp")
 		}
 		if !strings.HasPrefix(a.Path, "/") {
 			return nil, workload.Errorf(workload.Invalid, "path %q does not begin with a slash", a.Path)
 		}
 	case "tcp":
 		if a.Path != "" || a.Send == "" {
-			return nil, workload.Errorf(workload.Invalid, "transport tcp needs send, and has no path")
+			return nil, workload.Errorf(workload.Invalid, "transport tcp requires send and does not accept path")
 		}
 	default:
 		return nil, workload.Errorf(workload.Invalid, "transport %q is neither http nor tcp", a.Transport)
@@ -120,11 +120,11 @@ func NewReader(api *workload.MinerAPI) (*Reader, error) {
 // still count. Invalid: nothing of it can be read.
 func (r *Reader) Parse(body []byte) (Stats, error) {
 	if len(body) > MaxStats {
-		return Unknown, workload.Errorf(workload.Invalid, "miner answered %d bytes, more than the %d allowed", len(body), MaxStats)
+		return Unknown, workload.Errorf(workload.Invalid, "the miner's response has %d bytes; the limit is %d", len(body), MaxStats)
 	}
 	doc, err := document(bytes.TrimRight(body, "\x00 \r\n"), r.API.Format)
 	if err != nil {
-		return Unknown, workload.Errorf(workload.Invalid, "miner's answer is not readable: %w", err)
+		return Unknown, workload.Errorf(workload.Invalid, "cannot parse the miner's response: %w", err)
 	}
 	var v [9]int64
 	for i, f := range r.fields {
@@ -182,7 +182,7 @@ func decode(body []byte) (any, error) {
 	case map[string]any, []any:
 		return doc, nil
 	}
-	return nil, workload.Errorf(workload.Invalid, "it is neither object nor list")
+	return nil, workload.Errorf(workload.Invalid, "expected a JSON object or array")
 }
 
 // pairs reads KEY=VALUE;KEY=VALUE| as ccminer and cpuminer answer. Several
@@ -202,7 +202,7 @@ func pairs(body []byte) (any, error) {
 		}
 	}
 	if len(list) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "it has no KEY=VALUE")
+		return nil, workload.Errorf(workload.Invalid, "no KEY=VALUE pairs found")
 	}
 	return list, nil
 }

@@ -33,7 +33,7 @@ func NewKey() (private []byte, public string, err error) {
 func ReadKey(text []byte) (ed25519.PrivateKey, error) {
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != "PRIVATE KEY" {
-		return nil, workload.Errorf(workload.Invalid, "it holds no private key in PEM").Hint("sluice wallet keygen FILE makes one")
+		return nil, workload.Errorf(workload.Invalid, "no PEM private key found").Hint("create a key with sluice wallet keygen FILE")
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
@@ -41,7 +41,7 @@ func ReadKey(text []byte) (ed25519.PrivateKey, error) {
 	}
 	own, ok := key.(ed25519.PrivateKey)
 	if !ok {
-		return nil, workload.Errorf(workload.Invalid, "it is not an Ed25519 key").Hint("sluice wallet keygen FILE makes one")
+		return nil, workload.Errorf(workload.Invalid, "the private key is not an Ed25519 key").Hint("create a key with sluice wallet keygen FILE")
 	}
 	return own, nil
 }
@@ -63,7 +63,7 @@ func CheckKey(public string) error {
 func parse(public string) (ed25519.PublicKey, error) {
 	data, err := base64.StdEncoding.DecodeString(public)
 	if err != nil || len(data) != ed25519.PublicKeySize {
-		return nil, workload.Errorf(workload.Invalid, "%.60q is not a payout key", public).Hint("sluice wallet keygen prints it: 44 characters that end in =")
+		return nil, workload.Errorf(workload.Invalid, "%.60q is not a payout key", public).Hint("use the public key that sluice wallet keygen prints: 44 characters that end in =")
 	}
 	return data, nil
 }

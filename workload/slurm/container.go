@@ -55,7 +55,7 @@ func (c *Container) setOption(option, v, dir string) (note string, err *workload
 		c.Mounts, note, err = parseMounts(v, dir)
 	case "container-workdir":
 		if v == "" {
-			return "", workload.Errorf(workload.Invalid, "names no directory")
+			return "", workload.Errorf(workload.Invalid, "no directory given")
 		}
 		c.Dir = path.Join("/", v)
 	case "container-env":
@@ -67,7 +67,7 @@ func (c *Container) setOption(option, v, dir string) (note string, err *workload
 	case "container-name":
 		name, _, _ := strings.Cut(v, ":")
 		if name == "" || strings.ContainsAny(name, "/\x00") || name[0] == '.' {
-			return "", workload.Errorf(workload.Invalid, "%q is not a name", v)
+			return "", workload.Errorf(workload.Invalid, "%q is not a valid name", v)
 		}
 		c.Name = name
 	case "container-writable":
@@ -90,9 +90,9 @@ func parseImage(text string) (image, note string, err *workload.Error) {
 	image = strings.TrimPrefix(text, "docker://")
 	switch {
 	case image == "":
-		return "", "", workload.Errorf(workload.Invalid, "names no image")
+		return "", "", workload.Errorf(workload.Invalid, "no image given")
 	case image[0] == '/' || image[0] == '.' || strings.HasSuffix(image, ".sqsh") || strings.HasSuffix(image, ".squashfs"):
-		return "", "", workload.Errorf(workload.Invalid, "%q is a file of enroot's, which no node unpacks here", text).
+		return "", "", workload.Errorf(workload.Invalid, "%q is an enroot image file, which is not supported", text).
 			Hint("name the image that the file was made from; if you changed it, push it to a registry first")
 	case strings.Contains(image, "://"):
 		return "", "", workload.Errorf(workload.Invalid, "%q is not in a registry", text).Hint("push it to one, and write REGISTRY#NAME:TAG")
@@ -109,7 +109,7 @@ func parseImage(text string) (image, note string, err *workload.Error) {
 		image = registry + "/" + name
 	}
 	if strings.Contains(image, ".") && !strings.ContainsAny(image, "/:@") {
-		return "", "", workload.Errorf(workload.Invalid, "%q is a registry without an image", text).Hint("in a line of #SBATCH quotes keep the # from beginning a comment: --container-image='nvcr.io#nvidia/pytorch:24.01-py3'")
+		return "", "", workload.Errorf(workload.Invalid, "%q is a registry without an image", text).Hint("in an #SBATCH line, quote the value so that # does not start a comment: --container-image='nvcr.io#nvidia/pytorch:24.01-py3'")
 	}
 	return image, note, nil
 }
@@ -137,7 +137,7 @@ func parseMounts(text, dir string) (mounts []string, note string, err *workload.
 			notes = append(notes, fmt.Sprintf("%q has no effect: /tmp is there to be written, and only what is named is mounted", item))
 			continue
 		case from == "" || to == "":
-			return nil, "", workload.Errorf(workload.Invalid, "%q is not a mount: write SRC:DST, and :ro after it", item)
+			return nil, "", workload.Errorf(workload.Invalid, "%q is not a mount: write SRC:DST or SRC:DST:ro", item)
 		}
 		if !path.IsAbs(from) {
 			if to == from {
@@ -155,7 +155,7 @@ func parseMounts(text, dir string) (mounts []string, note string, err *workload.
 			}
 		}
 		if _, bad := workload.ParseMount(mount); bad != nil {
-			return nil, "", workload.Errorf(workload.Invalid, "%q is not a mount: write SRC:DST, and :ro after it", item)
+			return nil, "", workload.Errorf(workload.Invalid, "%q is not a mount: write SRC:DST or SRC:DST:ro", item)
 		}
 		if !slices.Contains(mounts, mount) {
 			mounts = append(mounts, mount)

@@ -29,8 +29,8 @@ func TestImagesAsPeopleWriteThem(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"": "names no image", "./img.sqsh": "file of enroot's", "/scratch/nvidia+pytorch.sqsh": "file of enroot's", "nvidia+pytorch.sqsh": "file of enroot's",
-		"dockerd://local:1": "not in a registry", "nvcr.io": "registry without an image", "#x": "is not an image", "nvcr.io#": "is not an image", "a b": "is not an image", "docker://": "names no image",
+		"": "no image given", "./img.sqsh": "enroot image file", "/scratch/nvidia+pytorch.sqsh": "enroot image file", "nvidia+pytorch.sqsh": "enroot image file",
+		"dockerd://local:1": "not in a registry", "nvcr.io": "registry without an image", "#x": "is not an image", "nvcr.io#": "is not an image", "a b": "is not an image", "docker://": "no image given",
 	} {
 		if got, _, err := parseImage(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q is %q, %v; want %q", text, got, err, want)

@@ -74,7 +74,7 @@ func (c *compiler) export(j *Job) error {
 		c.warn(at, "--export", "leaves out "+strings.Join(secret, ", ")+", which by the name may be secret; --export=ALL,"+secret[0]+" sends it, and --secret=NAME keeps it out of the records")
 	}
 	if size > maxEnvironment {
-		return workload.Errorf(workload.Invalid, "%s: --export: the environment has %d bytes; %d may travel with a job", at, size, maxEnvironment).
+		return workload.Errorf(workload.Invalid, "%s: --export: the environment has %d bytes; the limit is %d", at, size, maxEnvironment).
 			Hint("name the variables that the job needs: --export=NAME,NAME")
 	}
 	return nil

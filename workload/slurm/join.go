@@ -67,7 +67,7 @@ func compileParts(in Input) ([]Job, error) {
 	}
 	line := splitSections(in.Options)
 	if max(len(script), len(line)) > maxParts {
-		return nil, workload.Errorf(workload.Invalid, "%s: has more than %d parts", in.File, maxParts)
+		return nil, workload.Errorf(workload.Invalid, "%s: has more than %d heterogeneous components", in.File, maxParts)
 	}
 	var jobs []Job
 	var first *compiler
@@ -177,14 +177,14 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 			continue // Its node constraints do not request a GPU model.
 		}
 		if !fits {
-			return Job{}, workload.Errorf(workload.Invalid, "%s: the parts ask for different GPUs, %s and %s: a job's GPUs must all be of one model", file, modelList(j.Spec.Gang.Models), modelList(g.Models)).
+			return Job{}, workload.Errorf(workload.Invalid, "%s: the components ask for different GPUs, %s and %s: a job's GPUs must all be of one model", file, modelList(j.Spec.Gang.Models), modelList(g.Models)).
 				Hint("submit one job for each kind, and let them find each other by a file or --dependency=after:JOB")
 		}
 		j.Spec.Gang.Models, j.GPUType = models, cmp.Or(j.GPUType, p.GPUType)
 	}
 	seats, nodes, perNode := packParts(asked, room)
 	if nodes*perNode > workload.MaxGang {
-		return Job{}, workload.Errorf(workload.Invalid, "%s: asks for %d GPUs; a job may have %d", file, nodes*perNode, workload.MaxGang)
+		return Job{}, workload.Errorf(workload.Invalid, "%s: asks for %d GPUs; the limit per job is %d", file, nodes*perNode, workload.MaxGang)
 	}
 	for _, p := range parts {
 		for _, w := range p.Warnings {

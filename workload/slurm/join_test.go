@@ -20,10 +20,10 @@ func TestUnlikeParts(t *testing.T) {
 		{"--gpus=2\n#SBATCH hetjob\n#SBATCH --gpus=4\n#SBATCH hetjob\n#SBATCH --gpus=2", "", "8/4", "1x1@0-0:0+2;1x1@1-1:0+4;1x1@0-0:2+2", ""},
 		{"--gpus=1\n#SBATCH hetjob\n#SBATCH --gpus=1", "-N2 : -N3 --gpus=3", "5/1", "2x1@0-1:0+1;3x1@2-4:0+1", ""}, // both: the line goes before the script
 		{"--gpus=1", "--comment=x : --gpus=1", "2/1", "1x1@0-0:0+1;1x1@1-1:0+1", ""},
-		{"--gres=gpu:a100:1\n#SBATCH hetjob\n#SBATCH --gres=gpu:V100:1", "", "", "", "job.sh: the parts ask for different GPUs, a100 and V100: a job's GPUs must all be of one model"},
+		{"--gres=gpu:a100:1\n#SBATCH hetjob\n#SBATCH --gres=gpu:V100:1", "", "", "", "job.sh: the components ask for different GPUs, a100 and V100: a job's GPUs must all be of one model"},
 		{"--gpus=1 --array=1-2\n#SBATCH hetjob", "", "", "", "job.sh: --array: a heterogeneous job cannot be a job array, as in Slurm"},
 		{"--gpus=1\n#SBATCH hetjob\n#SBATCH --container-image=debian", "", "", "", "job.sh:4: --container-image: is the first part's alone: all parts of a job share its container"},
-		{"--gpus=1\n#SBATCH hetjob\n#SBATCH --nonsense", "", "", "", "job.sh:4: --nonsense: is not an option that Sluice knows - did you mean --nodes?"},
+		{"--gpus=1\n#SBATCH hetjob\n#SBATCH --nonsense", "", "", "", "job.sh:4: --nonsense: unknown option - did you mean --nodes?"},
 		{"--gpus=1" + strings.Repeat("\n#SBATCH hetjob", 128), "", "", "", "job.sh: has more than 128 parts"},
 	} {
 		j, err := compile(t, "#SBATCH "+tt.script+"\n", strings.Fields(tt.options)...)

@@ -100,7 +100,7 @@ func Expand(list string) ([]string, error) {
 					return nil, err
 				}
 				if out = append(out, nodes...); len(out) > maxHosts {
-					return nil, workload.Errorf(workload.Invalid, "a nodelist of more than %d nodes", maxHosts)
+					return nil, workload.Errorf(workload.Invalid, "the nodelist has more than %d nodes", maxHosts)
 				}
 			}
 			start = i + 1
@@ -166,7 +166,7 @@ func expandPart(part string) ([]string, error) {
 		return nil, err
 	}
 	if len(rest)*len(tails) > maxHosts {
-		return nil, workload.Errorf(workload.Invalid, "a nodelist of more than %d nodes", maxHosts)
+		return nil, workload.Errorf(workload.Invalid, "the nodelist has more than %d nodes", maxHosts)
 	}
 	var out []string
 	for _, t := range tails {

@@ -308,7 +308,7 @@ func (c *compiler) short(w word, script bool, next func() (string, bool)) error 
 		rest = rest[1:]
 		i := slices.IndexFunc(kinds, func(k kind) bool { return k.short == letter && (!script || !k.line) })
 		if i < 0 {
-			return workload.Errorf(workload.Invalid, "%s: -%c: is not an option that Sluice knows", w.at, letter).Hint("take it out, or use the long form; docs/reference/slurm-options.md lists the options")
+			return workload.Errorf(workload.Invalid, "%s: -%c: unknown option", w.at, letter).Hint("remove the option, or use the long form; docs/reference/slurm-options.md lists the options")
 		}
 		o := option{kind: kinds[i], at: w.at}
 		if o.kind.takes != value {
@@ -355,7 +355,7 @@ func find(at, name string, script bool) (kind, error) {
 				known = append(known, k.name)
 			}
 		}
-		e := workload.Errorf(workload.Invalid, "%s: --%s: is not an option that Sluice knows", at, name).Hint("take it out if the job does not need it; docs/reference/slurm-options.md lists the options")
+		e := workload.Errorf(workload.Invalid, "%s: --%s: unknown option", at, name).Hint("remove the option if the job does not need it; docs/reference/slurm-options.md lists the options")
 		if near := workload.Nearest(name, known); near != "" {
 			e.Text += " - did you mean --" + near + "?"
 		}

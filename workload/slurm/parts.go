@@ -68,7 +68,7 @@ func Parts(text string, nodes, gpus int) ([]Part, error) {
 	if text == "" {
 		return nil, nil
 	}
-	bad := workload.Errorf(workload.Invalid, "%s=%.60q names no parts of %d nodes with %d GPUs", VarParts, text, nodes, gpus)
+	bad := workload.Errorf(workload.Invalid, "%s=%.60q does not describe valid job components for %d nodes with %d GPUs", VarParts, text, nodes, gpus)
 	number := func(s string) int {
 		n, err := strconv.ParseUint(s, 10, 31)
 		if err != nil {

@@ -20,7 +20,7 @@ func Programs(file, text string) (string, error) {
 			continue
 		}
 		bad := func(why string) error {
-			return workload.Errorf(workload.Invalid, "%s:%d: %s", file, i+1, why).Hint("a line has tasks and a command: 1-3 python worker.py %%t")
+			return workload.Errorf(workload.Invalid, "%s:%d: %s", file, i+1, why).Hint("write task numbers and a command on each line: 1-3 python worker.py %%t")
 		}
 		end := strings.IndexAny(line, " \t")
 		if end < 0 {

@@ -123,14 +123,14 @@ func Compile(in Input) (Job, error) {
 		return Job{}, workload.Errorf(workload.Invalid, "%s:1: this does not look like a batch script: the first line must start with #! followed by the path to an interpreter", in.File).
 			Hint("begin it with #!/bin/bash")
 	case len(in.Script) > workload.MaxScript:
-		return Job{}, workload.Errorf(workload.Invalid, "%s: has %d bytes; a batch script may have %d", in.File, len(in.Script), workload.MaxScript).
+		return Job{}, workload.Errorf(workload.Invalid, "%s: has %d bytes; the limit for a batch script is %d", in.File, len(in.Script), workload.MaxScript).
 			Hint("keep the bulk in a file that the nodes can read and call it from the script")
 	case bytes.IndexByte(in.Script, 0) >= 0:
-		return Job{}, workload.Errorf(workload.Invalid, "%s: contains a NUL byte", in.File).Hint("a program is not a script: sbatch --wrap 'PROGRAM' runs one")
+		return Job{}, workload.Errorf(workload.Invalid, "%s: contains a NUL byte", in.File).Hint("to run a binary, use sbatch --wrap 'PROGRAM'")
 	case bytes.IndexByte(in.Script, '\n') < 0 && bytes.IndexByte(in.Script, '\r') >= 0:
-		return Job{}, workload.Errorf(workload.Invalid, "%s:1: has carriage returns for line ends, which no shell takes", in.File).Hint("tr '\\r' '\\n' < %s > new.sh", in.File)
+		return Job{}, workload.Errorf(workload.Invalid, "%s:1: has carriage returns for line ends, which are not supported", in.File).Hint("tr '\\r' '\\n' < %s > new.sh", in.File)
 	case bytes.Contains(in.Script, []byte("\r\n")):
-		return Job{}, workload.Errorf(workload.Invalid, "%s:1: has DOS line ends (\\r\\n), which no shell takes", in.File).Hint("sed -i 's/\\r$//' %s", in.File)
+		return Job{}, workload.Errorf(workload.Invalid, "%s:1: has DOS line ends (\\r\\n), which are not supported", in.File).Hint("sed -i 's/\\r$//' %s", in.File)
 	}
 	parts, err := compileParts(in)
 	if err != nil {

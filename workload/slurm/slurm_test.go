@@ -279,13 +279,13 @@ func TestDirectives(t *testing.T) {
 		{"#SBATCH -J 'a\n", "", "job.sh:3: unmatched '"},
 		{"#SBATCH :a\n", "", `job.sh:3: ":a": a word of a directive must not begin with a colon`},
 		{"#SBATCH --gpu=1\n", "", "job.sh:3: --gpu: is ambiguous: --gpus, --gpus-per-node, --gpus-per-socket, --gpus-per-task, --gpu-bind, --gpu-freq"},
-		{"\n#SBATCH --burst=x\n", "", "job.sh:4: --burst: is not an option that Sluice knows"},
-		{"\n#SBATCH --gpus-per-nodes=1\n", "", "job.sh:4: --gpus-per-nodes: is not an option that Sluice knows - did you mean --gpus-per-node?"},
-		{"#SBATCH -y\n", "", "job.sh:3: -y: is not an option that Sluice knows"},
+		{"\n#SBATCH --burst=x\n", "", "job.sh:4: --burst: unknown option"},
+		{"\n#SBATCH --gpus-per-nodes=1\n", "", "job.sh:4: --gpus-per-nodes: unknown option - did you mean --gpus-per-node?"},
+		{"#SBATCH -y\n", "", "job.sh:3: -y: unknown option"},
 		{"#SBATCH --time\n", "", "job.sh:3: --time: needs a value"},
 		{"#SBATCH --hold=1\n", "", "job.sh:3: --hold: takes no value"},
 		{"#SBATCH --export-file=x\n", "", "job.sh:3: --export-file: is not built: name the variables by --export=NAME,NAME=VALUE"},
-		{"#SBATCH --wrap=a\n", "", "job.sh:3: --wrap: is not an option that Sluice knows"},
+		{"#SBATCH --wrap=a\n", "", "job.sh:3: --wrap: unknown option"},
 	}
 	for _, tt := range tests {
 		j, err := compile(t, gpu+tt.lines)
@@ -301,7 +301,7 @@ func TestDirectives(t *testing.T) {
 	}
 	for script, want := range map[string]string{
 		"echo\n": "job.sh:1: this does not look like a batch script", "#!/bin/sh\r\n": "DOS line ends", "#!/bin/sh\r#SBATCH -t 1\r": "carriage returns", "\ufeff#!/bin/sh\n": "byte order mark", "#SBATCH -t 1\n": "must start with #!", "#!/bin/sh\n\x00": "NUL",
-		"#!/bin/sh\n" + strings.Repeat("#", workload.MaxScript): "a batch script may have"} {
+		"#!/bin/sh\n" + strings.Repeat("#", workload.MaxScript): "limit for a batch script"} {
 		if _, err := Compile(Input{File: "job.sh", Script: []byte(script)}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: %v, want %s", script, err, want)
 		}
@@ -382,7 +382,7 @@ func TestGang(t *testing.T) {
 		{"--gres=gpu:v100:4 --gpus=a100:4", 0, 0, "", "", "of type a100"},
 		{"--gpus=a100:2,v100:2", 0, 0, "", "", "several types"},
 		{"--gres=gpu:0", 1, 1, "", "1", ""},
-		{"-N 60000 --gres=gpu:60000", 0, 0, "", "", "a job may have"},
+		{"-N 60000 --gres=gpu:60000", 0, 0, "", "", "the limit per job"},
 	}
 	for _, tt := range tests {
 		j, err := compile(t, "", strings.Fields(tt.options)...)

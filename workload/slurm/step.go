@@ -153,7 +153,7 @@ func ParseStep(args []string) (Step, error) {
 		steps = append(steps, s)
 	}
 	if len(steps) > maxParts {
-		return Step{}, workload.Errorf(workload.Invalid, "srun: more than %d parts", maxParts)
+		return Step{}, workload.Errorf(workload.Invalid, "srun: more than %d heterogeneous components", maxParts)
 	}
 	for i := len(steps) - 1; i >= 0; i-- {
 		if len(steps[i].Argv) > 0 {
@@ -222,7 +222,7 @@ func stepOptionKinds() []kind {
 // stepOptions recognises one word, in which letters may stand in a row; separate says that
 // the next word is the value of the last.
 func stepOptions(known []kind, a string) (given []option, separate bool, err error) {
-	unknown := workload.Errorf(workload.Invalid, "srun: %s: is not an option that Sluice knows", a).Hint("take it out if the step does not need it; docs/reference/slurm-options.md lists the options")
+	unknown := workload.Errorf(workload.Invalid, "srun: %s: unknown option", a).Hint("remove the option if the step does not need it; docs/reference/slurm-options.md lists the options")
 	if long, ok := strings.CutPrefix(a, "--"); ok {
 		name, v, joined := strings.Cut(long, "=")
 		var hits []kind

@@ -182,9 +182,9 @@ func ParseUpdate(words []string, now time.Time) (Update, error) {
 	}
 	switch {
 	case u.Jobs == "" && u.Named == "":
-		return u, workload.Errorf(workload.Invalid, "scontrol update: names no job").Hint("scontrol update JobId=JOB TimeLimit=2:00:00")
+		return u, workload.Errorf(workload.Invalid, "scontrol update: no job specified").Hint("scontrol update JobId=JOB TimeLimit=2:00:00")
 	case fields == 0:
-		return u, workload.Errorf(workload.Invalid, "scontrol update: names nothing to change").Hint("%s", "these fields can be changed: "+strings.Join(Updatable, ", "))
+		return u, workload.Errorf(workload.Invalid, "scontrol update: no field to change was specified").Hint("%s", "these fields can be changed: "+strings.Join(Updatable, ", "))
 	}
 	return u, nil
 }

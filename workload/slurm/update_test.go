@@ -63,8 +63,8 @@ func TestParseUpdate(t *testing.T) {
 		}
 	}
 	for typed, want := range map[string]string{
-		"TimeLimit=5":                      "names no job",
-		"JobId=12":                         "names nothing to change",
+		"TimeLimit=5":                      "no job specified",
+		"JobId=12":                         "no field to change",
 		"JobId=12 TimeLimit=soon":          "TimeLimit: \"soon\" is not a time",
 		"JobId=12 Priority=4000":           "is not 0 (hold), low, normal or high",
 		"JobId=12 ReqNodeList=n1":          "ReqNodeList cannot be changed here; nothing was",

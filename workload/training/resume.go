@@ -54,7 +54,7 @@ func ResumeFrom(decided *workload.Resume, local Local, rank int) (Point, error) 
 		return local.Saved[EpochDir(e)].point(EpochDir(e), step, rank), nil
 	}
 	if e, ok := newestBefore(slices.Collect(maps.Keys(local.Saved)), before); ok && !local.Saved[EpochDir(e)].declared() {
-		return Point{}, workload.Errorf(workload.Conflict, "the nodes that saved in %s have no step in common", EpochDir(e)).Hint(keepMore)
+		return Point{}, workload.Errorf(workload.Conflict, "the nodes that saved checkpoints in %s have no step in common", EpochDir(e)).Hint(keepMore)
 	}
 	if e, ok := newestBefore(local.Earlier, local.Epoch); ok { // The job writes no markers.
 		return Point{Dir: EpochDir(e)}, nil
@@ -94,7 +94,7 @@ func decidedPoint(r workload.Resume, local Local, rank int) (Point, error) {
 		}
 		return Point{Dir: dir, Saved: true, Step: r.Step}, nil
 	}
-	return Point{}, workload.Errorf(workload.NotFound, "the job goes on at step %d, which node %s does not find whole in %s", r.Step, local.Node, dir).Hint(keepMore)
+	return Point{}, workload.Errorf(workload.NotFound, "cannot resume at step %d: node %s has no complete checkpoint of that step in %s", r.Step, local.Node, dir).Hint(keepMore)
 }
 
 // substitute chooses another step, as the leader's is gone. The leader learns of saves some seconds

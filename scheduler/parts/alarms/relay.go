@@ -32,7 +32,7 @@ func (s *Service) deliver(ctx context.Context, r notify.Route, m notify.Message)
 		_, err := peer.Notify(call, &sluicev1.NotifyRequest{Route: r.Digest(), Message: data})
 		cancel()
 		if err == nil {
-			s.Logger.Warn("another server has delivered a message that this one could not", "by", addr, "err", own)
+			s.Logger.Warn("another server delivered a notification that this one could not", "by", addr, "err", own)
 			return nil
 		}
 	}

@@ -22,7 +22,7 @@ func (k *Keys) MayBootstrap(log string) error {
 	if _, err := os.Stat(filepath.Join(k.conf.CADir, begunFile)); err != nil {
 		return nil
 	}
-	return workload.Errorf(workload.Conflict, "a cluster was begun under the certificate authority in %s, and the log in %s is gone: --bootstrap would make a second cluster", k.conf.CADir, log).
+	return workload.Errorf(workload.Conflict, "a cluster was already created with the certificate authority in %s, and the log in %s is missing: --bootstrap would make a second cluster", k.conf.CADir, log).
 		Hint("if other servers have the cluster, run sluice cluster remove %s there and start this one with --join in place of --bootstrap; else restore a backup: sluice cluster snapshot restore", k.conf.ID)
 }
 

@@ -111,7 +111,7 @@ func (s *Service) grant(r *sluicev1.EnrollRequest, role identity.Role, now time.
 		return out, err
 	}
 	if len(r.Hosts) > maxHosts {
-		return nil, workload.Errorf(workload.Invalid, "a server has at most %d names and addresses, not %d", maxHosts, len(r.Hosts))
+		return nil, workload.Errorf(workload.Invalid, "too many names and addresses for a server: the limit is %d, got %d", maxHosts, len(r.Hosts))
 	}
 	if len(r.PlanCsr) > 0 {
 		if out.PlanCertificate, err = s.keys.ca.Issue(r.PlanCsr, identity.PlanSigner, "", nil, now); err != nil {
@@ -154,11 +154,11 @@ func (s *Service) authorizeRenewal(ctx context.Context, r *sluicev1.EnrollReques
 		return id.Role, s.checkMember(ctx, id.Name)
 	}
 	if err := s.group.CatchUp(ctx); err != nil {
-		return "", workload.Errorf(workload.Unavailable, "this server cannot tell whether %s was shut out: %w", id, err)
+		return "", workload.Errorf(workload.Unavailable, "this server cannot check whether the access of %s was revoked: %w", id, err)
 	}
 	switch {
 	case (tokenStore{s.group}).Revoked(id, issued):
-		return "", workload.Errorf(workload.Denied, "%s was shut out of the cluster", id).Hint("ask an admin for a new join token: sluice token node %s", id.Name)
+		return "", workload.Errorf(workload.Denied, "the access of %s to the cluster was revoked", id).Hint("ask an admin for a new join token: sluice token node %s", id.Name)
 	case !s.group.View().Nodes.Has(workload.NodeID(id.Name)):
 		return "", workload.Errorf(workload.Denied, "node %s was removed from the cluster", id.Name).Hint("ask an admin for a new join token: sluice token node %s", id.Name)
 	}

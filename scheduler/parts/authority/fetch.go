@@ -33,7 +33,7 @@ func Fetch(id string, servers []string, joinToken, own, dir string) (*identity.C
 	if err != nil {
 		return nil, err
 	}
-	err = workload.Errorf(workload.Invalid, "a join token is for a server that joins others").Hint("name one with --join")
+	err = workload.Errorf(workload.Invalid, "--join-token requires --join").Hint("give the address of a running server with --join")
 	for _, addr := range servers {
 		var resp *sluicev1.EnrollResponse
 		if resp, err = enrollAt(context.Background(), addr, grpc.WithTransportCredentials(credentials.NewTLS(identity.EnrollTLS(token.Pin))),
@@ -45,9 +45,9 @@ func Fetch(id string, servers []string, joinToken, own, dir string) (*identity.C
 		case err != nil:
 			return nil, err
 		case trust.Pin() != token.Pin:
-			return nil, workload.Errorf(workload.Denied, "%s showed another certificate authority than the join token names", addr)
+			return nil, workload.Errorf(workload.Denied, "%s presented a certificate authority that does not match the join token", addr)
 		case len(resp.CaKey) == 0:
-			return nil, workload.Errorf(workload.Denied, "the join token is for a node, or %s is too old to let a server in", addr).Hint("sluice token server %s", id)
+			return nil, workload.Errorf(workload.Denied, "the join token is for a node, or %s is too old to accept server join tokens", addr).Hint("sluice token server %s", id)
 		}
 		ca, err := identity.KeepCA(dir, trust, resp.CaKey)
 		if err == nil && !ca.HoldsKey() {

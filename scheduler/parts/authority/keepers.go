@@ -61,7 +61,7 @@ func callHolder[R any](ctx context.Context, s *Service, ask func(context.Context
 			return none, err
 		}
 	}
-	return none, workload.Errorf(workload.Unavailable, "no server that holds the certificate authority's key answers").Hint("sluice cluster authority shows which do")
+	return none, workload.Errorf(workload.Unavailable, "no server that holds the certificate authority's key is reachable").Hint("list the servers that hold the key: sluice cluster authority")
 }
 
 func (s *Service) certify(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
@@ -232,7 +232,7 @@ func (s *Service) SetKeepers(ctx context.Context, req *sluicev1.KeepAuthorityReq
 			continue
 		}
 		if d := s.group.Ask(ctx, m); d == nil {
-			return nil, workload.Errorf(workload.Unavailable, "server %s does not answer, and could not take the certificate authority's key", m.ID).Hint("name servers that run: sluice cluster members")
+			return nil, workload.Errorf(workload.Unavailable, "server %s is not reachable, so it cannot receive the certificate authority's key", m.ID).Hint("name running servers: sluice cluster members")
 		}
 		keepers = append(keepers, m.ID)
 	}
@@ -242,7 +242,7 @@ func (s *Service) SetKeepers(ctx context.Context, req *sluicev1.KeepAuthorityReq
 		}
 	}
 	if len(s.holders(ctx)) == 0 {
-		return nil, workload.Errorf(workload.Unavailable, "no server that answers holds the certificate authority's key").
+		return nil, workload.Errorf(workload.Unavailable, "no reachable server holds the certificate authority's key").
 			Hint("start one of %s, or put a copy of ca.key back on a server and restart it", shortList(s.group.View().Authority.Keepers))
 	}
 	slices.Sort(keepers)
@@ -273,6 +273,6 @@ func (s *Service) CheckRemoval(ctx context.Context, removed string) error {
 	if len(stay) > 0 && (len(keepers) == 0 || slices.ContainsFunc(stay, func(id string) bool { return slices.Contains(keepers, id) })) {
 		return nil
 	}
-	return workload.Errorf(workload.Conflict, "no other server that answers keeps the certificate authority's key: without %s no server could certify a machine", removed).
-		Hint("sluice cluster authority keep SERVER gives it to another one first; --force removes %s anyway", removed)
+	return workload.Errorf(workload.Conflict, "no other reachable server holds the certificate authority's key: without %s no server could issue certificates", removed).
+		Hint("first copy the key to another server with sluice cluster authority keep SERVER; --force removes %s anyway", removed)
 }

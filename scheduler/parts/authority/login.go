@@ -22,12 +22,12 @@ func (s *Service) Login() *login.Provider { return s.login.Get() }
 func (s *Service) IssueLogin(ctx context.Context, who login.Person) (string, workload.Instant, error) {
 	now, v, provider := part.Wall(), s.group.View(), s.Login()
 	if provider == nil {
-		return "", 0, workload.Errorf(workload.Denied, "the cluster's login has just been turned off").Hint("an admin makes a token with `sluice token person NAME --role ROLE`")
+		return "", 0, workload.Errorf(workload.Denied, "the cluster's login has just been turned off").Hint("ask an admin to create a token with `sluice token person NAME --role ROLE`")
 	}
 	for _, b := range v.Bearers { // Order does not matter, as any match refuses.
 		if !b.Login && b.Name != who.Name && identity.SameName(b.Name, who.Name) { // The log itself refuses the same spelling.
-			return "", 0, workload.Errorf(workload.Denied, "%.128q is somebody who has a token of this cluster", b.Name).
-				Hint("an admin revokes that token, or makes the provider send another name: --oidc-name")
+			return "", 0, workload.Errorf(workload.Denied, "the login name %.128q is already used by a token of this cluster", b.Name).
+				Hint("ask an admin to revoke that token, or to choose another name claim with --oidc-name")
 		}
 	}
 	who.Name = storedName(v, who.Name)
@@ -35,7 +35,7 @@ func (s *Service) IssueLogin(ctx context.Context, who login.Person) (string, wor
 	rights := identity.RightsOf(identity.Caller{Name: who.Name, TokenID: "new", Login: true, Groups: who.Groups}, s.group.View().Rules())
 	if len(rights.Roles) == 0 {
 		s.Logger.Info("a login was refused: no binding names the person", "name", who.Name, "groups", shortList(who.Groups))
-		return "", 0, workload.Errorf(workload.Denied, "%s may do nothing here: no RoleBinding names them or a group of theirs (%s)", who.Name, cmp.Or(shortList(who.Groups), "they have none")).
+		return "", 0, workload.Errorf(workload.Denied, "%s has no permissions: no RoleBinding names them or any of their groups (%s)", who.Name, cmp.Or(shortList(who.Groups), "they have none")).
 			Hint("ask an admin to apply a RoleBinding with role: viewer and subjects: [%s] or [%sNAME]", who.Name, identity.GroupPrefix)
 	}
 	expires := now.Add(provider.Life)

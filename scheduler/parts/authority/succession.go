@@ -38,7 +38,7 @@ func (s *Service) reconcileAuthority(ctx context.Context) error {
 		}
 		if done.Step == state.AuthorityUsed && s.group.Leads() && len(s.laggingMachines(ctx)) == 0 {
 			if _, _, err := s.group.Propose(ctx, state.Command{Actor: "scheduler", Authority: &state.AuthorityChanged{Step: state.AuthorityDropped}}); err != nil {
-				s.Logger.Warn("the old authority is not dropped yet", "err", err)
+				s.Logger.Warn("cannot remove the old certificate authority yet", "err", err)
 			}
 		}
 		select {
@@ -148,7 +148,7 @@ func (s *Service) Replace(ctx context.Context, req *sluicev1.ReplaceAuthorityReq
 		}
 		step = &state.AuthorityChanged{Step: state.AuthorityTrusted, CA: next.Certificate, Key: next.Key, From: s.keys.trust.CA().Raw}
 	} else if waits := s.laggingMachines(ctx); len(waits) > 0 && !req.Force && s.group.View().Authority.Step == state.AuthorityTrusted {
-		return nil, workload.Errorf(workload.Conflict, "%d machines do not know the next certificate authority yet: %s", len(waits), shortList(waits)).
+		return nil, workload.Errorf(workload.Conflict, "%d machines have not received the new certificate authority yet: %s", len(waits), shortList(waits)).
 			Hint("wait for them, upgrade those that are old, remove those that are gone; --force leaves them behind, and they must enrol again")
 	}
 	if err := s.changeAuthority(ctx, step); err != nil {

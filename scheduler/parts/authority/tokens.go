@@ -81,8 +81,8 @@ func (t tokenStore) Waiting() error {
 			Hint("ask another server")
 	}
 	if !t.group.Started() {
-		return workload.Errorf(workload.Unavailable, "this server has just started and does not know the newest state yet").
-			Hint("try again, or another server; while no server leads: docs/admin/backup-and-recovery.md#most-servers-are-gone")
+		return workload.Errorf(workload.Unavailable, "this server has just started and has not caught up with the cluster yet").
+			Hint("try again, or use another server; if there is no leader, see docs/admin/backup-and-recovery.md#most-servers-are-gone")
 	}
 	return t.group.Aside()
 }

@@ -159,7 +159,7 @@ func (s *Service) StepAside(ctx context.Context, req any, info *grpc.UnaryServer
 	}
 	_ = grpc.SetHeader(ctx, wire.AgeToHeader(age))
 	if refusal := wire.FromStatus(err); workload.KindOf(refusal) == workload.NotFound { // It may have been created since.
-		return nil, wire.ToStatus(workload.Errorf(workload.Unavailable, "the state of server %s is %s old, and by that state %v", s.Self, workload.FormatSpan(age), refusal).
+		return nil, wire.ToStatus(workload.Errorf(workload.Unavailable, "the state of server %s is %s old, and based on that state the request is refused: %v", s.Self, workload.FormatSpan(age), refusal).
 			Hint("ask another server; sluice doctor"))
 	}
 	return reply, err

@@ -37,8 +37,8 @@ func (s *Service) CatchUp(ctx context.Context) error { return s.replica.CatchUp(
 // CaughtUp is CatchUp with an error for people.
 func (s *Service) CaughtUp(ctx context.Context) error {
 	if err := s.replica.CatchUp(ctx); err != nil {
-		return workload.Errorf(workload.Unavailable, "this server cannot tell whether it knows the newest state: %w", err).
-			Hint("try again, or another server")
+		return workload.Errorf(workload.Unavailable, "this server cannot confirm that its state is up to date: %w", err).
+			Hint("try again, or use another server")
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func (s *Service) watchWall(ctx context.Context) error {
 		case s.replica.IsLeader() && s.voters() > 1:
 			s.Logger.Error("handing leadership over", "err", err, "next", workload.NextOf(err))
 			if err := s.replica.Transfer(ctx, ""); err != nil {
-				s.Logger.Warn("leadership was not handed over", "err", err)
+				s.Logger.Warn("cannot transfer leadership", "err", err)
 			}
 		case round%60 == 0:
 			s.Logger.Error("this server takes no commands", "err", err, "next", workload.NextOf(err))

@@ -69,7 +69,7 @@ func (s *Service) logLapse(ctx context.Context) bool {
 	s.coverage.mu.Unlock()
 	var err error
 	if needed {
-		s.Logger.Warn("no leader watched the fleet; the books wait for the nodes' reports", "from", c.At.Time(), "until", now.Market.Time())
+		s.Logger.Warn("the cluster had no leader during this period; the books wait for the nodes' reports", "from", c.At.Time(), "until", now.Market.Time())
 		err = s.commitHere(ctx, c)
 	}
 	s.coverage.mu.Lock()

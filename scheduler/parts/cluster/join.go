@@ -39,7 +39,7 @@ func (s *Service) addMember(ctx context.Context, r *sluicev1.JoinRequest) error 
 		return err
 	}
 	if !s.Leads() { // until then its state may lack a restore or a server
-		return workload.Errorf(workload.NotLeader, "server %s does not lead", s.Self)
+		return workload.Errorf(workload.NotLeader, "server %s is not the leader", s.Self)
 	}
 	why, err := s.removalReason(ctx, r)
 	if err != nil { // Raft would add the voter even if the caller has hung up.
@@ -90,7 +90,7 @@ func (s *Service) join(ctx context.Context) error {
 			s.askToJoin(ctx)
 		case moved && led:
 			if err := s.addMember(identity.WithCaller(ctx, identity.Caller{Name: s.Self, Roles: []identity.Role{identity.Server}}), s.introduction()); err != nil {
-				s.Logger.Warn("the log does not have this server's new address yet", "err", err, "next", workload.NextOf(err))
+				s.Logger.Warn("cannot record this server's new address in the Raft log yet", "err", err, "next", workload.NextOf(err))
 			}
 		}
 		// Forwarding needs nothing but the leader's own announcement.

@@ -126,7 +126,7 @@ func (s *Service) HandOver(ctx context.Context, req *sluicev1.TransferLeadership
 // left, or where mayGo does. Only the leader can.
 func (s *Service) Remove(ctx context.Context, req *sluicev1.RemoveServerRequest, mayGo func(ctx context.Context, server string) error) (*sluicev1.RemoveServerResponse, error) {
 	if req.Server == s.Self {
-		return nil, workload.Errorf(workload.Conflict, "server %s leads", req.Server).Hint("sluice cluster transfer, then remove it")
+		return nil, workload.Errorf(workload.Conflict, "cannot remove server %s: it is the leader", req.Server).Hint("sluice cluster transfer, then remove it")
 	}
 	voters, live := 0, 0
 	for _, m := range s.replica.Servers() {
@@ -139,7 +139,7 @@ func (s *Service) Remove(ctx context.Context, req *sluicev1.RemoveServerRequest,
 		}
 	}
 	if need := voters/2 + 1; live < need && !req.Force {
-		return nil, workload.Errorf(workload.Conflict, "of the %d voters that would stay %d can be reached, and %d must agree on anything", voters, live, need).
+		return nil, workload.Errorf(workload.Conflict, "removal would lose quorum: of the %d remaining voters %d can be reached, and %d are required", voters, live, need).
 			Hint("start the others first; --force removes %s anyway", req.Server)
 	}
 	if !req.Force {

@@ -117,7 +117,7 @@ func (s *Service) followSchema(ctx context.Context) error {
 			return nil // it is raised, or waits for a person alone
 		}
 		if err != nil && ctx.Err() == nil {
-			s.Logger.Warn("the version of the commands was not raised; trying again", "err", err)
+			s.Logger.Warn("cannot update the cluster version; trying again", "err", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -133,6 +133,6 @@ func (s *Service) mayJoin(id string, schema int32) error {
 	if reads >= agreed {
 		return nil
 	}
-	return workload.Errorf(workload.Conflict, "server %s reads commands to version %d, and this cluster uses version %d", id, reads, agreed).
+	return workload.Errorf(workload.Conflict, "server %s supports cluster versions up to %d, and this cluster uses version %d", id, reads, agreed).
 		Hint("upgrade server %s to the version of the others", id)
 }

@@ -147,7 +147,7 @@ func (s *Service) ToLeader(ctx context.Context) (*grpc.ClientConn, context.Conte
 	leader, known := s.replica.Leader()
 	addr := s.LeaderAddress()
 	if !known || leader.ID == s.Self || addr == "" || len(md.Get(forwardedHeader)) > 0 {
-		return nil, nil, workload.Errorf(workload.NotLeader, "server %s does not lead, and knows of no leader", s.Self).
+		return nil, nil, workload.Errorf(workload.NotLeader, "server %s is not the leader, and knows of no leader", s.Self).
 			Hint("wait for an election; sluice cluster status shows which servers are reachable")
 	}
 	conn, err := s.Dial(addr)

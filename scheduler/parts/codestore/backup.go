@@ -21,7 +21,7 @@ func (s *Store) ForBackup(v *state.View) map[string]string {
 	for digest, owner := range neededBy(v) {
 		file, err := s.ensure(ctx, digest, owner)
 		if err != nil {
-			s.env.Logger.Warn("a backup lacks the code of an open job", "digest", digest, "err", err)
+			s.env.Logger.Warn("a backup lacks the code of an unfinished job", "digest", digest, "err", err)
 			continue
 		}
 		files[digest] = file

@@ -62,7 +62,7 @@ func (s *Store) repairLoop(ctx context.Context) error {
 	for part.Wait(ctx, nil, repairInterval) {
 		for digest, owner := range neededBy(s.cluster.View()) {
 			if _, err := s.ensure(ctx, digest, owner); err != nil {
-				s.env.Logger.Warn("the code of an open job is missing", "digest", digest, "err", err)
+				s.env.Logger.Warn("the code of an unfinished job is missing", "digest", digest, "err", err)
 			}
 		}
 		for _, folder := range s.folders() {
@@ -123,7 +123,7 @@ func (s *Store) find(digest string) (string, error) {
 }
 
 func missing(digest string) error {
-	return workload.Errorf(workload.NotFound, "no server has the code %s", digest).Hint("take a new snapshot with sluice run")
+	return workload.Errorf(workload.NotFound, "no server has the code snapshot %s", digest).Hint("take a new snapshot with sluice run")
 }
 
 // ensure is like find, but fetches a missing archive from another server.
@@ -144,7 +144,7 @@ func (s *Store) fetchFromOthers(ctx context.Context, digest, owner string) (stri
 			return folder.Path(digest), nil
 		}
 		if workload.KindOf(err) != workload.NotFound {
-			failure = workload.Errorf(workload.Unavailable, "the code %s cannot be fetched from %s: %v", digest, address, err)
+			failure = workload.Errorf(workload.Unavailable, "cannot fetch code snapshot %s from %s: %v", digest, address, err)
 		}
 	}
 	return "", failure

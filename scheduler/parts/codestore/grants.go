@@ -69,7 +69,7 @@ func (s *Store) CheckCode(ctx context.Context, v *state.View, digest, submitter 
 		}
 	}
 	if denials <= (len(others)+1)/2 {
-		return workload.Errorf(workload.Unavailable, "too few servers answer to find the code %s", digest).Hint("sluice cluster status")
+		return workload.Errorf(workload.Unavailable, "too few servers are reachable to find code snapshot %s", digest).Hint("sluice cluster status")
 	}
 	return workload.FieldErrorf(workload.Invalid, "run.code", "tenant %s has no snapshot %s", tenant, digest).Hint("take one with sluice run --print")
 }

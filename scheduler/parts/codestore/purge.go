@@ -26,7 +26,7 @@ func (s *Store) purgeLoop(ctx context.Context) error {
 				continue
 			}
 			if err := errors.Join(s.purge(v, r), s.revokeGrants(tenant, r.Wall)); err != nil {
-				s.env.Logger.Warn("the code of a removed tenant stays until its retention is over", "tenant", tenant, "err", err)
+				s.env.Logger.Warn("cannot delete the code of a removed tenant; it is kept until its retention period ends", "tenant", tenant, "err", err)
 			}
 			done[tenant] = r.Wall
 		}

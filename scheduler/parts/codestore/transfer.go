@@ -91,7 +91,7 @@ func (s *Store) replicate(ctx context.Context, req *sluicev1.CopyCodeRequest) er
 		}
 		all.Go(func() {
 			if _, err := sluicev1.NewCodeClient(conn).CopyCode(ctx, req); err != nil {
-				s.env.Logger.Warn("a server did not copy new code", "server", server.ID, "err", err)
+				s.env.Logger.Warn("cannot copy a new code snapshot to a server", "server", server.ID, "err", err)
 				return
 			}
 			copies.Add(1)

@@ -29,7 +29,7 @@ func (c Checkup) checkBackups(m *sluicev1.GetMembersResponse, now time.Time) {
 			destination, intervalMs = b.GetTo(), b.GetEveryMs()
 		}
 		if backup := wire.ConditionFromProto(b.GetCondition(), b.GetTrouble()); backup.Fails() {
-			c.Warn("backups", cmp.Or(backup.Next, "check "+b.GetTo()), "they have failed on %s for %s: %s", s.GetId(), display.Duration(now.UnixMilli()-b.GetTroubleSinceMs()), backup.Text)
+			c.Warn("backups", cmp.Or(backup.Next, "check "+b.GetTo()), "backups have failed on %s for %s: %s", s.GetId(), display.Duration(now.UnixMilli()-b.GetTroubleSinceMs()), backup.Text)
 			return
 		}
 	}
@@ -48,7 +48,7 @@ func (c Checkup) checkBackups(m *sluicev1.GetMembersResponse, now time.Time) {
 	case age > maxAge && destination == "":
 		c.Advise("backups", backupAdvice, "the newest backup is %s old", display.Duration(age.Milliseconds()))
 	case age > maxAge:
-		c.Warn("backups", "read the leader's log, and check "+destination, "the newest is %s old", display.Duration(age.Milliseconds()))
+		c.Warn("backups", "read the leader's log, and check "+destination, "the newest backup is %s old", display.Duration(age.Milliseconds()))
 	case destination == "":
 		c.OK("backups", "the newest backup is %s old; no automatic backups are set up", display.Duration(age.Milliseconds()))
 	default:

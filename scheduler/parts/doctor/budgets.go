@@ -23,6 +23,6 @@ func (c Checkup) checkBudgets(st *sluicev1.Status) {
 		}
 	}
 	if len(nearlySpent) > 0 {
-		c.Warn("budgets", "its jobs wait for the next month; raise the Tenant's budget to start them", "%s", display.FirstFew(nearlySpent))
+		c.Warn("budgets", "raise the Tenant's budget; once it is spent, the tenant's jobs wait for the next month", "%s", display.FirstFew(nearlySpent))
 	}
 }

@@ -23,13 +23,13 @@ func (c Checkup) checkFeeds(st *sluicev1.Status) {
 		c.Warn("feeds", cmp.Or(f[0].GetNext(), "sluice feed check "+f[0].GetFeed()), "%s", DescribeFault(f...))
 	}
 	if len(stale) > 0 {
-		c.Warn("feeds", "check their sources; a coin is mined by its last figures only for Cluster.priceHold", "stale: %s", strings.Join(stale, ", "))
+		c.Warn("feeds", "check their sources; a coin's last values are used only for Cluster.priceHold", "stale: %s", strings.Join(stale, ", "))
 	} else if len(st.GetFeedsFailing()) == 0 {
 		c.OK("feeds", "%d read, none stale", len(st.GetQuotes()))
 	}
 	for _, s := range st.GetSites() {
 		if assumed := s.GetEnergyAssumedMicroPerKwh(); !s.GetEnergyKnown() && assumed > 0 {
-			c.Warn(energyCheck+s.GetName(), "check the feed of its tariff; its hours are priced when the price comes", "price not known: work starts only if it pays at %s, the highest price of the last day",
+			c.Warn(energyCheck+s.GetName(), "check the tariff's feed; these hours are priced when the price arrives", "price not known: work starts only if it pays at %s, the highest price of the last day",
 				display.PerKWh(assumed, st.GetCurrency()))
 		}
 	}

@@ -22,7 +22,7 @@ func (c Checkup) checkClocksAndNotifications(list []*sluicev1.Incident) {
 		}
 	}
 	if len(clocks) > 0 {
-		c.Warn("clocks", "repair NTP there", "%s", display.FirstFew(clocks))
+		c.Warn("clocks", "fix NTP on the affected machine", "%s", display.FirstFew(clocks))
 	}
 }
 

@@ -30,7 +30,7 @@ func (c Checkup) checkMining(gpus []*sluicev1.Gpu) {
 	const maxCauses = 5
 	for i, k := range causes {
 		if i == maxCauses {
-			c.Warn("devices", "sluice gpu list", "fails for %d more causes", len(causes)-maxCauses)
+			c.Warn("devices", "sluice gpu list", "%d more causes of failure are not shown", len(causes)-maxCauses)
 			break
 		}
 		c.Warn("devices", k.next, "%s: %s", display.FirstFew(devices[k]), k.text)

@@ -18,9 +18,9 @@ func (c Checkup) checkPolicyStore(st *sluicev1.Status) {
 	age := time.Duration(st.GetConfigAgeMs()) * time.Millisecond
 	switch store := wire.ConditionFromProto(st.GetConfigCondition(), st.GetConfigState()); {
 	case store.State == workload.ConditionUnknown:
-		c.Warn("policy store", "sluice doctor again when a server leads", "the server that answered does not follow it")
+		c.Warn("policy store", "run sluice doctor again once there is a leader", "the server that answered is not watching the policy store")
 	case store.State == workload.ConditionWarning:
-		c.Warn("policy store", "sluice policy get shows which; apply it again", "%s", store)
+		c.Warn("policy store", "find the document with sluice policy get, and apply it again", "%s", store)
 	case !store.Works():
 		c.Fail("policy store", cmp.Or(store.Next, "check etcd; until then the last good policy stays in force"), "%s", store.Text)
 	case age > policyAgeWarn:

@@ -121,13 +121,13 @@ func (c Checkup) checkServer(s *sluicev1.Member, historyExists bool) {
 	case off > clockSkewFail:
 		c.Fail(s.GetId()+" clock", "repair NTP there", "is off by %s", clock)
 	case off > clockSkewWarn:
-		c.Warn(s.GetId()+" clock", "repair NTP there", "is off by %s", clock)
+		c.Warn(s.GetId()+" clock", "fix NTP on the affected machine", "is off by %s", clock)
 	}
 	switch left := time.Until(time.UnixMilli(s.GetCertificateUntilMs())); {
 	case left <= 0:
 		c.Fail(s.GetId()+" certificate", "the server's log says why it cannot renew its certificate: journalctl -u sluice-server", "has ended")
 	case left < CertificateWarn:
-		c.Warn(s.GetId()+" certificate", "its log says why it cannot renew it: journalctl -u sluice-server", "ends in %s", display.Duration(left.Milliseconds()))
+		c.Warn(s.GetId()+" certificate", "see the server's log for why renewal fails: journalctl -u sluice-server", "expires in %s", display.Duration(left.Milliseconds()))
 	}
 	if free, size := s.GetDiskFree(), s.GetDiskSize(); free >= 0 && size > 0 {
 		switch {

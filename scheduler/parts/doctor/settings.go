@@ -42,7 +42,7 @@ func (c Checkup) checkSetting(name string, reports []serverSetting, leader strin
 	for _, r := range reports {
 		switch {
 		case r.GetTrouble() != "":
-			c.Warn("shared settings", "set its flags anew on one server: docs/admin/install.md#shared-settings", "%s cannot use the cluster's setting for %s: %s", r.server, name, r.GetTrouble())
+			c.Warn("shared settings", "set the setting's flags again on one server: docs/admin/install.md#shared-settings", "%s cannot use the cluster's setting for %s: %s", r.server, name, r.GetTrouble())
 		case kept != "" && r.GetFlags() != "" && r.GetFlags() != kept:
 			overruled = append(overruled, r.server)
 		case kept == "" && r.GetFlags() != usual:
@@ -50,7 +50,7 @@ func (c Checkup) checkSetting(name string, reports []serverSetting, leader strin
 		}
 	}
 	if len(overruled) > 0 {
-		c.Warn("shared settings", "remove them there, or make them equal: docs/admin/install.md#shared-settings", "the flags for %s on %s differ from the cluster's setting, and have no effect", name, display.FirstFew(overruled))
+		c.Warn("shared settings", "remove those flags, or make them match the cluster's setting: docs/admin/install.md#shared-settings", "the flags for %s on %s differ from the cluster's setting, and have no effect", name, display.FirstFew(overruled))
 	}
 	if len(different) > 0 {
 		c.Warn("shared settings", "give all servers the same flags: docs/admin/install.md#shared-settings", "the flags for %s on %s are missing, or differ from the other servers'", name, display.FirstFew(different))

@@ -106,7 +106,7 @@ func (l Leader) commit(ctx context.Context, duty string, c state.Command) {
 	}
 	_, _, err := l.Log.Propose(ctx, c)
 	if err != nil && ctx.Err() == nil && workload.KindOf(err) != workload.Conflict {
-		l.Logger.Warn("a command of the leader was not committed", "duty", duty, "err", err)
+		l.Logger.Warn("cannot commit a command of the leader", "duty", duty, "err", err)
 	}
 }
 

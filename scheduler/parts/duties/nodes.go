@@ -31,7 +31,7 @@ func (l Leader) watchSilence() part.Pass {
 	paused := l.Clock.Steady()
 	return func(ctx context.Context) time.Duration {
 		if waited := l.Clock.Steady() - paused; !nodeplan.Awake(waited) {
-			l.Logger.Warn("this server did not run for a while; it counts the nodes' silence from now", "seconds", waited.Seconds())
+			l.Logger.Warn("this server was paused; restarting the nodes' heartbeat timeouts", "seconds", waited.Seconds())
 			l.Nodes.ResetSilence()
 		}
 		for _, c := range leader.Conclude(l.Log.View(), l.Nodes.Silence) {

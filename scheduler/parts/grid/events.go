@@ -97,7 +97,7 @@ func (v *VEN) readHistory(ctx context.Context) (events []openadr.Event, read boo
 	events, err := v.client.History(limited, v.now())
 	if err != nil && ctx.Err() == nil {
 		v.historyAfter = time.Now().Add(historyBackoff)
-		v.Logger.Warn("past events were not read; any that ended unseen get no proof", "signal", v.name, "err", err)
+		v.Logger.Warn("cannot read past events; missed events will have no proof of curtailment", "signal", v.name, "err", err)
 	}
 	return events, err == nil
 }

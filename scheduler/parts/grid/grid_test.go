@@ -183,7 +183,7 @@ func TestAMeterBoundsTheSite(t *testing.T) {
 	w.secret("mistyped")
 	w.await("the refusal is told", func() bool { return w.fails("not Authorized") })
 	w.secret(gridtest.Password)
-	w.await("without a fresh reading only the import is left", func() bool { return w.cap() == 1000 && w.fails("no reading came") })
+	w.await("without a fresh reading only the import is left", func() bool { return w.cap() == 1000 && w.fails("no reading received") })
 	sampled := w.samples.Load()
 	w.await("the recorder meets the silence", func() bool { return w.samples.Load() >= sampled+3 })
 	// 2 kW go out while devices draw 6: 8 kW are the site's own, and 1 may come from the grid.

@@ -106,10 +106,10 @@ func (m *LiveMeter) decide(v *state.View, market workload.Instant, now time.Time
 	switch {
 	case fault != nil:
 	case m.Prometheus != "":
-		fault = workload.Errorf(workload.Unavailable, "no reading came from Prometheus in time").Hint("scrape the exporter more often than meter.stale")
+		fault = workload.Errorf(workload.Unavailable, "no reading received from Prometheus in time").Hint("scrape the exporter more often than meter.stale")
 	default:
 		topics := strings.Join(newPhaseSum(m.Meter).topics(), ", ")
-		fault = workload.Errorf(workload.Unavailable, "no reading came on %s in time", topics).Hint("check the meter, and at meter.topic")
+		fault = workload.Errorf(workload.Unavailable, "no reading received on topic %s in time", topics).Hint("check the meter, and meter.topic")
 	}
 	if len(want) == 0 {
 		return want, fault
@@ -119,7 +119,7 @@ func (m *LiveMeter) decide(v *state.View, market workload.Instant, now time.Time
 		bound += o.Power.To
 	}
 	if !m.AtGrid() || m.OtherPeak() == 0 {
-		return want, workload.Errorf(workload.Unavailable, "%w; devices may draw %s, and no peak of other loads is known", fault, workload.FormatWatts(bound))
+		return want, workload.Errorf(workload.Unavailable, "%w; devices may draw %s, and the peak of other loads is unknown", fault, workload.FormatWatts(bound))
 	}
 	return want, workload.Errorf(workload.Unavailable, "%w; devices may draw only %s, as other loads may draw %s",
 		fault, workload.FormatWatts(bound), workload.FormatWatts(m.OtherPeak()))

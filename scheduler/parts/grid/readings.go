@@ -144,7 +144,7 @@ func (s *phaseSum) trouble(now time.Time, stale time.Duration) error {
 			return p.err
 		}
 		if now.Sub(p.at) > stale && now.Sub(s.began) > stale {
-			return workload.Errorf(workload.Unavailable, "no reading came on %s for %s", p.Topic, workload.FormatSpan(stale)).Hint("check the meter, and at meter.phases")
+			return workload.Errorf(workload.Unavailable, "no reading received on topic %s for %s", p.Topic, workload.FormatSpan(stale)).Hint("check the meter, and meter.phases")
 		}
 	}
 	return nil
@@ -156,14 +156,14 @@ func parseWatts(m *config.Meter, p config.Phase, message []byte) (int64, error) 
 	text, err := tabular.SelectJSON(string(message), p.Path)
 	switch {
 	case err != nil && !json.Valid(message):
-		return 0, workload.Errorf(workload.Invalid, "a message on %s says %.60q, which is not JSON", p.Topic, message).Hint("for a bare number leave meter.path out")
+		return 0, workload.Errorf(workload.Invalid, "a message on %s contains %.60q, which is not JSON", p.Topic, message).Hint("for a bare number leave meter.path out")
 	case err != nil:
-		return 0, workload.Errorf(workload.Invalid, "a message on %s has nothing at %s", p.Topic, p.Path).Hint("check a message, and correct meter.path")
+		return 0, workload.Errorf(workload.Invalid, "a message on %s has no value at %s", p.Topic, p.Path).Hint("check a message, and correct meter.path")
 	}
 	n, err := strconv.ParseFloat(strings.Trim(text, "\" \t\r\n"), 64)
 	watts, valid := toWatts(m, n)
 	if err != nil || !valid {
-		return 0, workload.Errorf(workload.Invalid, "a message on %s says %.60q, which is not a power reading", p.Topic, text).Hint("for a message in JSON give meter.path, and for several numbers meter.phases")
+		return 0, workload.Errorf(workload.Invalid, "a message on %s contains %.60q, which is not a power reading", p.Topic, text).Hint("for a message in JSON give meter.path, and for several numbers meter.phases")
 	}
 	return watts, nil
 }

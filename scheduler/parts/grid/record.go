@@ -56,7 +56,7 @@ func (s *Service) commit(ctx context.Context, spans []state.Span) []state.Span {
 		n := min(len(spans), maxSpans)
 		if _, _, err := s.log.Propose(ctx, state.Command{Actor: "scheduler", Metered: &state.PowerMetered{Spans: spans[:n]}}); err != nil {
 			if ctx.Err() == nil {
-				s.Logger.Warn("the draw was not recorded yet", "err", err)
+				s.Logger.Warn("cannot record the power draw yet", "err", err)
 			}
 			return spans[max(len(spans)-maxWaitingSpans, 0):]
 		}

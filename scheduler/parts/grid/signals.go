@@ -104,7 +104,7 @@ func (s *Service) syncOrders(ctx context.Context, signal string, want map[string
 		}
 		if _, _, err := s.log.Propose(ctx, state.Command{Actor: actor, Orders: &given}); err != nil {
 			if ctx.Err() == nil {
-				s.Logger.Warn("the orders of a signal were not committed", "signal", signal, "err", err)
+				s.Logger.Warn("cannot commit the orders of a grid signal", "signal", signal, "err", err)
 			}
 			return
 		}
@@ -156,7 +156,7 @@ func (s *Service) transport(signal *config.Signal) (*http.Transport, error) {
 			return t, nil
 		}
 	}
-	return nil, workload.Errorf(workload.Invalid, "ca: %s is not a readable file with certificates", signal.CA).Hint("put it on every server")
+	return nil, workload.Errorf(workload.Invalid, "ca: %s is not a readable file with certificates", signal.CA).Hint("copy the file to every server")
 }
 
 // clientCertificate opens the secret with a signal's certificate and key.
@@ -168,10 +168,10 @@ func (s *Service) clientCertificate(signal *config.Signal) (*tls.Certificate, er
 	const next = "cat cert.pem key.pem | sluice secret set %s --policy"
 	pair, err := tls.X509KeyPair(text, text)
 	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "certificate: the secret %s is no certificate with its unencrypted key in PEM", signal.Certificate).Hint(next, signal.Certificate)
+		return nil, workload.Errorf(workload.Invalid, "certificate: the secret %s must contain a PEM certificate and its unencrypted key", signal.Certificate).Hint(next, signal.Certificate)
 	}
 	if end := pair.Leaf.NotAfter; time.Now().After(end) {
-		return nil, workload.Errorf(workload.Invalid, "certificate: the one in the secret %s expired on %s", signal.Certificate, end.UTC().Format(time.DateOnly)).Hint(next, signal.Certificate)
+		return nil, workload.Errorf(workload.Invalid, "certificate: the certificate in the secret %s expired on %s", signal.Certificate, end.UTC().Format(time.DateOnly)).Hint(next, signal.Certificate)
 	}
 	return &pair, nil
 }
@@ -187,7 +187,7 @@ func (s *Service) setFault(signal string, err error) {
 	}
 	text := part.Clip(err.Error())
 	if old.GetText() != text {
-		s.Logger.Warn("a signal cannot be followed", "signal", signal, "err", text)
+		s.Logger.Warn("cannot follow a grid signal", "signal", signal, "err", text)
 	}
 	s.faults[signal] = &sluicev1.FeedFault{Feed: config.SignalActor + signal, Text: text, Next: cmp.Or(workload.NextOf(err), "sluice policy get Signal/"+signal),
 		SinceMs: cmp.Or(old.GetSinceMs(), time.Now().UnixMilli())}

@@ -80,7 +80,7 @@ func (p *certReloader) load(now time.Time) error {
 	for i, file := range []string{p.cert, p.key} {
 		info, err := os.Stat(file)
 		if err != nil {
-			return workload.Errorf(workload.Invalid, "the dashboard's certificate: %w", err).Hint("--http-cert and --http-key name one file each")
+			return workload.Errorf(workload.Invalid, "cannot load the dashboard's certificate: %w", err).Hint("give one file each for --http-cert and --http-key")
 		}
 		modified[i] = info.ModTime()
 	}
@@ -89,7 +89,7 @@ func (p *certReloader) load(now time.Time) error {
 	}
 	pair, err := tls.LoadX509KeyPair(p.cert, p.key)
 	if err != nil {
-		return workload.Errorf(workload.Invalid, "the dashboard's certificate in %s and %s: %w", p.cert, p.key, err)
+		return workload.Errorf(workload.Invalid, "cannot load the dashboard's certificate in %s and %s: %w", p.cert, p.key, err)
 	}
 	p.current, p.modified = &pair, modified
 	return nil

@@ -78,7 +78,7 @@ func findCall(q *power.Reader, id string) (proof.Call, error) {
 	case q.Err() != nil:
 		return proof.Call{}, q.Err()
 	case len(found) == 0:
-		return proof.Call{}, workload.Errorf(workload.NotFound, "no call has the ID or the name %.80q, or it has not begun", id).Hint("sluice report calls")
+		return proof.Call{}, workload.Errorf(workload.NotFound, "curtailment %.80q not found, or not started yet", id).Hint("sluice report calls")
 	case len(found) == 1:
 		return found[0], nil
 	}

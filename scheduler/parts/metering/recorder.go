@@ -45,7 +45,7 @@ func (r *Recorder) Record(ctx context.Context) time.Duration {
 		if !r.loaded {
 			r.loaded = true
 			if err := r.Load(ctx, now); err != nil && ctx.Err() == nil {
-				r.log.Warn("the draw of the last day was not recalled", "err", err)
+				r.log.Warn("cannot load the last day's power draw", "err", err)
 			}
 		}
 		r.add(now, r.Summary(v).Draws(now))

@@ -220,14 +220,14 @@ func (p EtcdPeer) JoinEtcd(ctx context.Context, r *sluicev1.JoinEtcdRequest) (*s
 func (s *Service) addLearner(ctx context.Context, server string, generation uint64) ([]string, error) {
 	address := s.addressOf(server)
 	if address == "" || !s.sharesEtcd() {
-		return nil, workload.Errorf(workload.Denied, "server %s shares no etcd with %s", s.Self, server)
+		return nil, workload.Errorf(workload.Denied, "server %s does not share an embedded etcd with %s", s.Self, server)
 	}
 	if err := s.awaitMember(ctx); err != nil {
 		return nil, err
 	}
 	m, _ := s.member()
 	if m == nil || m.Generation() != generation {
-		return nil, workload.Errorf(workload.Unavailable, "the log of server %s names another etcd", s.Self)
+		return nil, workload.Errorf(workload.Unavailable, "server %s has no etcd member of the requested generation", s.Self)
 	}
 	return m.AddLearner(ctx, address)
 }

@@ -90,7 +90,7 @@ func (s *Service) Lead(ctx context.Context) error {
 		}
 		if err != nil {
 			s.setState(config.Snapshot{}, err)
-			s.Logger.Warn("the policy is not followed; trying again", "err", err)
+			s.Logger.Warn("cannot watch the policy store; trying again", "err", err)
 		}
 		select {
 		case <-ctx.Done():

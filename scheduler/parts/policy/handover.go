@@ -43,7 +43,7 @@ func (s *Service) Run(ctx context.Context) error {
 				s.Logger.Warn("the policy store cannot be read from here; handing leadership over", "server", s.Self, "to", to)
 				backoff.record(now)
 				if err := s.group.Transfer(ctx, to); err != nil {
-					s.Logger.Warn("leadership was not handed over", "err", err)
+					s.Logger.Warn("cannot transfer leadership", "err", err)
 				}
 			}
 		}

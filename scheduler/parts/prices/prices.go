@@ -82,7 +82,7 @@ func (s *Service) PollFeeds() part.Pass {
 		if began >= retryAt {
 			retryAt = began + lateEvery
 			if err := s.priceLate(ctx, v, now); err != nil && ctx.Err() == nil {
-				s.Logger.Warn("late prices were not committed", "err", err)
+				s.Logger.Warn("cannot commit late prices", "err", err)
 			}
 		}
 		return began + every - s.Clock.Steady()
@@ -98,7 +98,7 @@ func (s *Service) proposeQuotes(ctx context.Context, v *state.View, now workload
 	}
 	if cmd, some := leader.Quotes(v, readings, now); some {
 		if _, _, err := s.group.Propose(ctx, cmd); err != nil && ctx.Err() == nil {
-			s.Logger.Warn("quotes were not committed", "err", err)
+			s.Logger.Warn("cannot commit price quotes", "err", err)
 		}
 	}
 	return len(readings)
@@ -117,7 +117,7 @@ func (s *Service) proposeBills(ctx context.Context, now workload.Instant) {
 		return
 	}
 	if _, _, err := s.group.Propose(ctx, cmd); err != nil && ctx.Err() == nil {
-		s.Logger.Warn("bills were not committed", "err", err)
+		s.Logger.Warn("cannot commit bills", "err", err)
 	}
 }
 
@@ -141,7 +141,7 @@ func (s *Service) proposeCurves(ctx context.Context, now workload.Instant) (told
 	}
 	_, _, err := s.group.Propose(ctx, cmd)
 	if err != nil && ctx.Err() == nil {
-		s.Logger.Warn("prices ahead were not committed", "err", err)
+		s.Logger.Warn("cannot commit future prices", "err", err)
 	}
 	return err == nil
 }
@@ -167,7 +167,7 @@ func (s *Service) ReadAhead(set *config.Set, at workload.Instant) []feed.Reading
 // ReadFeed reads a feed now.
 func (s *Service) ReadFeed(ctx context.Context, name string) (*sluicev1.FeedSeries, error) {
 	if !s.group.Leads() {
-		return nil, workload.Errorf(workload.NotLeader, "server %s does not lead, and reads no feeds", s.Self)
+		return nil, workload.Errorf(workload.NotLeader, "server %s is not the leader; only the leader reads feeds", s.Self)
 	}
 	v := s.group.View()
 	series, source, err := s.poller.Series(ctx, v.Policy, name, s.Clock.At(v))

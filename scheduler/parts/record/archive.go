@@ -102,7 +102,7 @@ func (s *Service) checkArchive(ctx context.Context, to place.Place) error {
 	})
 	if len(missing) > 0 {
 		return workload.Errorf(workload.NotFound, "%s lacks %d of the files of old history, the first being %s", to, len(missing), missing[0].Object).
-			Hint("copy them there from the former place, and let no rule of a bucket expire them: %s", next)
+			Hint("copy them there from the previous backup location, and exclude them from bucket lifecycle rules: %s", next)
 	}
 	return nil
 }

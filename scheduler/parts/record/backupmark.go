@@ -24,7 +24,7 @@ func (s *Service) NoteBackup(index uint64) {
 	s.backupMark = backupMark{time.Now(), index}
 	s.mu.Unlock()
 	if err := os.WriteFile(filepath.Join(s.Dir, backupFile), fmt.Appendln(nil, index), 0o600); err != nil {
-		s.Logger.Warn("the date of the backup was not noted", "err", err)
+		s.Logger.Warn("cannot record the date of the backup", "err", err)
 	}
 }
 

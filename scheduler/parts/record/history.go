@@ -85,7 +85,7 @@ func (s *Service) fetchHistory(ctx context.Context, after uint64) error {
 			return nil
 		}
 		if err == nil {
-			err = workload.Errorf(workload.Unavailable, "the server at %s does not have it either", addr)
+			err = workload.Errorf(workload.Unavailable, "the server at %s does not have the missing history either", addr)
 		}
 	}
 	return err

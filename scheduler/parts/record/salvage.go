@@ -64,7 +64,7 @@ func salvage(w io.Writer, h backup.Header, dir string, code CodeFiles, replay Re
 		return h, found, err
 	}
 	if index == 0 {
-		return h, found, workload.Errorf(workload.NotFound, "server %s never got a state of the cluster", found.ID).Hint("take another server")
+		return h, found, workload.Errorf(workload.NotFound, "server %s never received the cluster's state", found.ID).Hint("use another server")
 	}
 	h.Server, h.Index, h.Term, h.Wall, h.Stale = found.ID, index, found.Term, part.Wall(), true
 	var lines iter.Seq2[[]byte, error]

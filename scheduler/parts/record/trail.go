@@ -54,14 +54,14 @@ func (s *Service) signHead(m *sluicev1.AuditHead) {
 // CheckHead checks that the history still holds a signed entry. It describes a mismatch, or returns "".
 func (s *Service) CheckHead(m *sluicev1.AuditHead) (string, error) {
 	if m.GetCluster() != s.Cluster {
-		return "", workload.Errorf(workload.Invalid, "head: is of cluster %.80q, not of %s", m.GetCluster(), s.Cluster)
+		return "", workload.Errorf(workload.Invalid, "head: belongs to cluster %.80q, not to %s", m.GetCluster(), s.Cluster)
 	}
 	signature, err := base64.StdEncoding.DecodeString(m.GetSignature())
 	if err != nil {
 		return "", workload.Errorf(workload.Invalid, "head: its signature is not base64")
 	}
 	if err := s.signer.Trust().Also(s.group.View().Authority.Past...).VerifyHead(HeadText(m), signature, time.UnixMilli(m.GetAtMs())); err != nil {
-		return "", workload.Errorf(workload.Invalid, "head: no server of this cluster signed it: %w", err)
+		return "", workload.Errorf(workload.Invalid, "head: not signed by a server of this cluster: %w", err)
 	}
 	for e, err := range s.machine.history.Read(m.GetLogIndex() - 1) {
 		switch {

@@ -59,7 +59,7 @@ func (s *Service) startFitting(ctx context.Context) {
 	result, err := s.proposePlan(ctx, v, cmd)
 	a.rounds.Done(result, err)
 	if err != nil && ctx.Err() == nil {
-		s.Logger.Warn("jobs that fit were not started at once", "jobs", len(cmd.Plan.Starts), "err", err)
+		s.Logger.Warn("cannot commit the immediate start of new jobs", "jobs", len(cmd.Plan.Starts), "err", err)
 	}
 }
 

@@ -157,7 +157,7 @@ func (s *Service) enact(ctx context.Context, r Info) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		s.Logger.Warn("a plan was not committed", "err", err)
+		s.Logger.Warn("cannot commit a plan", "err", err)
 		return nil
 	}
 	if len(result.Refused) > 0 {

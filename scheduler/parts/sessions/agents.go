@@ -254,7 +254,7 @@ func (s *Service) proposeDevices(ctx context.Context, ses *session, devices []wo
 	ses.withheld.update(ses.node, devices, v.LoggableDevices(devices))
 	devices = slices.DeleteFunc(devices, v.Forgotten)
 	if slices.ContainsFunc(devices, func(d workload.Device) bool { return d.ID.Node() == ses.node && !v.Devices.Has(d.ID) }) {
-		ses.cancel(workload.Errorf(workload.Unavailable, "a forgotten device is back: node %s must register again", ses.node))
+		ses.cancel(workload.Errorf(workload.Unavailable, "a forgotten device has reappeared: node %s must register again", ses.node))
 		return
 	}
 	changed := leader.ChangedDevices(v, v.LoggableDevices(devices))

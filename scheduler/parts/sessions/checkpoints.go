@@ -66,7 +66,7 @@ func checkpointRead(v *state.View, req *sluicev1.CheckpointRead) (*sluicev1.Chec
 	reader, holder := workload.NodeID(req.GetReader()), workload.NodeID(req.GetHolder())
 	live := ok && a.Number == int(req.GetAttempt()) && !a.Phase.Final()
 	if !live || from == nil || !slices.Contains(training.Nodes(a.Devices), reader) || !slices.Contains(training.Holders(*from, a.Devices), holder) {
-		return nil, workload.Errorf(workload.Denied, "node %s needs no checkpoint of job %d from node %s", reader, req.GetJob(), holder)
+		return nil, workload.Errorf(workload.Denied, "node %s may not fetch the checkpoint of job %d from node %s", reader, req.GetJob(), holder)
 	}
 	if !v.Nodes.Has(holder) {
 		return nil, workload.Errorf(workload.NotFound, "node %s has left the cluster", holder)

@@ -40,7 +40,7 @@ type ExecStream interface {
 func (s *Service) Visit(ctx context.Context, node workload.NodeID) (ExecStream, func(), error) {
 	ses := s.awaitSession(ctx, node)
 	if ses == nil {
-		return nil, nil, workload.Errorf(workload.Unavailable, "node %s is not connected", node).Hint("sluice node show %s says since when", node)
+		return nil, nil, workload.Errorf(workload.Unavailable, "node %s is not connected", node).Hint("see when it disconnected: sluice node show %s", node)
 	}
 	if !ses.supportsExec {
 		return nil, nil, workload.Errorf(workload.Unavailable, "the agent of node %s is too old to pass commands or signals to its jobs", node).Hint("upgrade the agent on that node; its jobs continue meanwhile")

@@ -31,7 +31,7 @@ func folderRead(v *state.View, req *sluicev1.CheckpointRead, silence func(worklo
 	rank := slices.Index(training.Nodes(a.Devices), workload.NodeID(req.GetReader()))
 	holder := workload.Course{FolderFrom: j.FolderNodes}.FolderHolder(rank)
 	if !ok || a.Number != int(req.GetAttempt()) || a.Phase.Final() || rank < 0 || holder == "" {
-		return nil, workload.Errorf(workload.Denied, "node %s needs no folder of job %d", req.GetReader(), req.GetJob())
+		return nil, workload.Errorf(workload.Denied, "node %s may not fetch the directory of job %d", req.GetReader(), req.GetJob())
 	}
 	n, known := v.Nodes.Get(holder)
 	silent, heard := silence(holder)

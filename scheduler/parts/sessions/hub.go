@@ -250,7 +250,7 @@ func (s *session) send(m *sluicev1.ServerMessage) {
 	select {
 	case s.out <- m:
 	default:
-		s.cancel(workload.Errorf(workload.Exhausted, "node %s does not read its messages", s.node))
+		s.cancel(workload.Errorf(workload.Exhausted, "node %s is not reading its messages fast enough", s.node))
 	}
 }
 

@@ -73,7 +73,7 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, req *sluicev1.J
 	case fault == "":
 		return err
 	case fault == oldAgentIsBusy:
-		return workload.Errorf(workload.Exhausted, "node %s: %s", node, fault).Hint("its agent is older, and serves 64 logs for all tenants together; upgrade it")
+		return workload.Errorf(workload.Exhausted, "node %s: %s", node, fault).Hint("upgrade the node's agent: older agents serve at most 64 logs at once")
 	case chosen.Reason.Code == workload.CodeStartFailed:
 		return workload.Errorf(workload.NotFound, "attempt %d of job %d could not be started, and has no log on node %s", attempt, id, node).Hint("sluice job show %d says why", id)
 	}
@@ -155,7 +155,7 @@ func (s *session) readWindow(ctx context.Context, read *logRead, send func([]byt
 		case <-s.ended:
 			return nil, s.disconnected()
 		case <-late:
-			return nil, workload.Errorf(workload.Unavailable, "node %s does not send the log", s.node)
+			return nil, workload.Errorf(workload.Unavailable, "node %s did not send the log", s.node)
 		case m, open := <-chunks:
 			if !open || m.Error != "" {
 				return m, nil
@@ -223,7 +223,7 @@ func copyLog(stream grpc.ServerStreamingClient[sluicev1.JobLogsResponse], node s
 			return wire.FromStatus(err)
 		}
 		if m.GetNode() != node {
-			return workload.Errorf(workload.Invalid, "node: the leader is an older server, which reads only a job's first node").Hint("upgrade it: sluice cluster status")
+			return workload.Errorf(workload.Invalid, "node: the leader runs an older version, which can only read the log of a job's first node").Hint("upgrade the leader: sluice cluster status")
 		}
 		if err := send(m.Data, m.Offset); err != nil {
 			return err

@@ -63,7 +63,7 @@ func (s *Service) logMachines(ctx context.Context, ses *session) {
 
 func (s *Service) proposeMachine(ctx context.Context, c state.Command) {
 	if _, _, err := s.group.Propose(ctx, c); err != nil { // The machine's next message brings it up again.
-		s.Logger.Warn("a node's machine was not logged", "err", err)
+		s.Logger.Warn("cannot record a node's machine details", "err", err)
 	}
 }
 

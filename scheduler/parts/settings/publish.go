@@ -34,7 +34,7 @@ func (s *Service) loadLast() {
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		s.last = nil
-		s.Logger.Warn("the flags of the last start are unknown, so the cluster's settings stay", "err", err)
+		s.Logger.Warn("cannot read the flags of the previous start; keeping the cluster's settings", "err", err)
 	}
 }
 

@@ -119,8 +119,8 @@ func (p baseState) comparisonPeriod(first config.Date, days int64, changes []cha
 	if first != "" {
 		var dated bool
 		if from, dated = first.Begins(zone); !dated || from < tomorrow || from > now+maxLookahead {
-			return 0, 0, workload.Errorf(workload.Invalid, "from: %.40q is not a day from %s on, within five years", first, config.DateOf(tomorrow, zone)).
-				Hint("sluice plan shadow looks back")
+			return 0, 0, workload.Errorf(workload.Invalid, "from: %.40q must be a date on or after %s, and at most five years ahead", first, config.DateOf(tomorrow, zone)).
+				Hint("for past days, use sluice plan shadow")
 		}
 	}
 	return nextHour(from), nextHour(workload.InstantOf(from.Time().In(zone).AddDate(0, 0, int(days)))), nil

@@ -194,7 +194,7 @@ func (q jobQuery) priceJobs(ctx context.Context, terms Terms, start, end workloa
 	o := Offer{Cost: s.costOf(with, without), Terms: terms, Start: start, End: end, Usage: with.trace.Usage(q.v.NextJob, s.period()),
 		MinesLess: with.miningMillis() < without.miningMillis()}
 	if !o.Known {
-		return Offer{}, workload.Errorf(workload.Unavailable, "energy has no price in some hours of the job").Hint("sluice feed check")
+		return Offer{}, workload.Errorf(workload.Unavailable, "the energy price is unknown for some hours of the job").Hint("sluice feed check")
 	}
 	// Energy that the job uses from a quota is lacking after the simulated period, so its value is added here.
 	o.Amount += o.Usage.Pay + workload.Money(workload.MulDiv(o.WattHours, q.gpuKind.QuotaPrice, 1000, workload.Up))

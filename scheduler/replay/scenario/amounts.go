@@ -23,7 +23,7 @@ const (
 func typedNumber(flag, digits string) (int64, error) {
 	format, open := tabular.DetectNumberFormat(slices.Values([]string{digits}))
 	if open != "" {
-		return 0, workload.Errorf(workload.Invalid, "%s: the mark in %s may divide thousands or begin decimals", flag, digits).
+		return 0, workload.Errorf(workload.Invalid, "%s: the separator in %s is ambiguous: it could mark thousands or decimals", flag, digits).
 			Hint("write %s, or give fewer or more than three decimals", strings.NewReplacer(",", "", ".", "").Replace(digits))
 	}
 	if number, err := format.Normalize(digits); err == nil {
@@ -31,7 +31,7 @@ func typedNumber(flag, digits string) (int64, error) {
 			return micro, nil
 		}
 	}
-	return 0, workload.Errorf(workload.Invalid, "%s: %.80q is no number from 0 to %d", flag, digits, int64(maxAmount))
+	return 0, workload.Errorf(workload.Invalid, "%s: %.80q is not a number from 0 to %d", flag, digits, int64(maxAmount))
 }
 
 // amount reads a sum such as "240000 USD" in the accounting currency, or in another at a fixed --fx.
@@ -40,7 +40,7 @@ func (l *loader) amount(flag, text string) (workload.Money, error) {
 	unit, err := tabular.ParseUnit("("+cmp.Or(sign, l.currency)+")", l.currency)
 	currency := unit.Currency()
 	if symbol := slices.Contains([]string{"$", "€", "£"}, sign); err != nil || digits == "" || (sign != "" && !symbol && !strings.EqualFold(sign, currency)) {
-		return 0, workload.Errorf(workload.Invalid, "%s: %.80q is no amount of money", flag, text).Hint("write all digits and the currency, as in '240000 %s'", l.currency)
+		return 0, workload.Errorf(workload.Invalid, "%s: %.80q is not an amount of money", flag, text).Hint("write all digits and the currency, as in '240000 %s'", l.currency)
 	}
 	micro, err := typedNumber(flag, digits)
 	if err != nil {
@@ -48,7 +48,7 @@ func (l *loader) amount(flag, text string) (workload.Money, error) {
 	}
 	converted, ok := l.fx.convert(micro, cmp.Or(currency, l.currency))
 	if !ok {
-		return 0, workload.Errorf(workload.Invalid, "%s is in %s, and the report in %s", flag, currency, l.currency).Hint("give a fixed rate, such as --fx '1 %s = RATE %s'", currency, l.currency)
+		return 0, workload.Errorf(workload.Invalid, "%s is in %s, but the report is in %s", flag, currency, l.currency).Hint("give a fixed rate, such as --fx '1 %s = RATE %s'", currency, l.currency)
 	}
 	return workload.Money(converted), nil
 }
@@ -62,7 +62,7 @@ func (l *loader) supposesDemand() bool {
 
 // occupancy reads --demand as "60% busy at 2 USD/GPU-h" or "2300 GPU-h/day at 2 USD".
 func (l *loader) occupancy() (o replay.Occupancy, err error) {
-	bad := workload.Errorf(workload.Invalid, "--demand %.80q is no share of the GPUs' time, or GPU-hours a day, at a price", l.Demand).
+	bad := workload.Errorf(workload.Invalid, "invalid --demand %.80q: must be a utilisation or GPU-hours per day, with a price", l.Demand).
 		Hint("--demand '60%% busy at 2 %[1]s/GPU-h', or --demand '2300 GPU-h/day at 2 %[1]s/GPU-h'", l.currency)
 	m := occupancyForm.FindStringSubmatch(strings.Join(strings.Fields(l.Demand), " "))
 	if m == nil {
@@ -95,7 +95,7 @@ func (l *loader) addOccupancy(scene *replay.Scene) error {
 		return err
 	}
 	if scene.GPUs() == 0 {
-		return workload.Errorf(workload.Invalid, "--demand needs GPUs, and the fleet has none").Hint("sluice sim convert compares buying some")
+		return workload.Errorf(workload.Invalid, "--demand needs GPUs, and the fleet has none").Hint("to evaluate buying GPUs, use sluice sim convert")
 	}
 	scene.AddDemand(demand.On(int64(scene.GPUs())), steadyJobs)
 	l.note("the demand is the same at all hours, and its jobs never end")

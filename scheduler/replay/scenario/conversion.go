@@ -71,7 +71,7 @@ func (l *loader) readServer(s *conversion.Study, offer Offer) error {
 		server.Model = workload.ModelName(m[2])
 	}
 	if server.GPUs < 1 || server.GPUs > maxGPUsPerNode {
-		return workload.Errorf(workload.Invalid, "--server %.80q is not 1 to %d GPUs of a model", offer.Server, maxGPUsPerNode).Hint("--server '8 x H100'")
+		return workload.Errorf(workload.Invalid, "invalid --server %.80q: must be a GPU count from 1 to %d and a model", offer.Server, maxGPUsPerNode).Hint("--server '8 x H100'")
 	}
 	busy, idle, stated := strings.Cut(offer.ServerPower, ", idle ")
 	var err error
@@ -79,7 +79,7 @@ func (l *loader) readServer(s *conversion.Study, offer Offer) error {
 		server.Draw.Idle, err = workload.ParseWatts(idle)
 	}
 	if err != nil || server.Draw.Idle < 0 || server.Draw.Idle >= server.Draw.Busy || server.Draw.Busy > server.GPUs*maxServerWattsPerGPU {
-		return workload.Errorf(workload.Invalid, "--server-power %.80q is not the draw of one server", offer.ServerPower).Hint("--server-power 10.2kW, or '10.2kW, idle 2kW'")
+		return workload.Errorf(workload.Invalid, "invalid --server-power %.80q: must be the power draw of one server", offer.ServerPower).Hint("--server-power 10.2kW, or '10.2kW, idle 2kW'")
 	}
 	if chips := server.GPUs * ratingOf(server.Model).watts; 2*server.Draw.Busy < chips {
 		return workload.Errorf(workload.Invalid, "--server-power %s is far below the %s of its GPUs alone", busy, workload.FormatWatts(chips)).Hint("give the draw of the whole server")
@@ -98,7 +98,7 @@ func (l *loader) readServer(s *conversion.Study, offer Offer) error {
 func (l *loader) readConnection(s *conversion.Study, offer Offer) (err error) {
 	s.Site, s.Hall = l.nodes[0].Site, l.nodes[0].Hall
 	if slices.ContainsFunc(l.nodes, func(n state.NodeRegistered) bool { return n.Site != s.Site }) {
-		return workload.Errorf(workload.Invalid, "%s lists several sites, and each has a connection of its own", l.Fleet).Hint("compare one site at a time")
+		return workload.Errorf(workload.Invalid, "%s lists several sites, and each has its own grid connection", l.Fleet).Hint("compare one site at a time")
 	}
 	site := *l.policy.Site(s.Site)
 	if len(site.Power.Halls) > 1 && slices.ContainsFunc(l.nodes, func(n state.NodeRegistered) bool { return n.Hall != s.Hall }) {
@@ -108,7 +108,7 @@ func (l *loader) readConnection(s *conversion.Study, offer Offer) (err error) {
 	if offer.PUE != "" {
 		pue, err := workload.ParseFactor(offer.PUE)
 		if err != nil || pue < workload.One || pue > 3*workload.One {
-			return workload.Errorf(workload.Invalid, "--pue %.80q is no factor from 1 to 3", offer.PUE).Hint("--pue 1.2")
+			return workload.Errorf(workload.Invalid, "invalid --pue %.80q: must be a number from 1 to 3", offer.PUE).Hint("--pue 1.2")
 		}
 		site.Power.Cooling = &config.Cooling{PUE: pue}
 		l.put(config.Document{Kind: config.KindSite, Name: string(s.Site), Site: new(site)})
@@ -116,7 +116,7 @@ func (l *loader) readConnection(s *conversion.Study, offer Offer) (err error) {
 	switch {
 	case offer.Connection != "":
 		if site.Power.Cap, err = workload.ParseWatts(offer.Connection); err != nil || site.Power.Cap <= 0 {
-			return workload.Errorf(workload.Invalid, "--connection %.80q is no power", offer.Connection).Hint("--connection 1MW")
+			return workload.Errorf(workload.Invalid, "invalid --connection %.80q: must be a power with its unit", offer.Connection).Hint("--connection 1MW")
 		}
 	case site.Power.Cap == 0:
 		site.Power.Cap = l.couldDraw(s.Site)
@@ -146,7 +146,7 @@ func (l *loader) readCosts(s *conversion.Study, offer Offer) (err error) {
 		*sum = workload.Money(workload.AddClamped(int64(*sum), int64(amount)))
 	}
 	if s.Stress, err = workload.ParseShare(offer.Stress); err != nil || s.Stress <= 0 || s.Stress >= workload.One {
-		return workload.Errorf(workload.Invalid, "--stress %.80q is no share above 0%% and below 100%%", offer.Stress).Hint("--stress 25%%")
+		return workload.Errorf(workload.Invalid, "invalid --stress %.80q: must be above 0%% and below 100%%", offer.Stress).Hint("--stress 25%%")
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (l *loader) readSales(s *conversion.Study, _ Offer) error {
 		return nil
 	}
 	if l.Jobs != "" && s.Today.GPUs() == 0 {
-		return workload.Errorf(workload.Invalid, "--demand fills the new GPUs, and %s has none for --jobs", l.Fleet).Hint("leave one of the two flags out")
+		return workload.Errorf(workload.Invalid, "--demand uses all the new GPUs, and %s has no GPUs for --jobs", l.Fleet).Hint("leave one of the two flags out")
 	}
 	demand, err := l.occupancy()
 	s.Demand = &demand
@@ -177,13 +177,13 @@ func (l *loader) readShares(s *conversion.Study, offer Offer) error {
 		texts = defaultShares
 	}
 	if len(texts) > maxShares {
-		return workload.Errorf(workload.Invalid, "--shares names %d shares, and at most %d are compared", len(texts), maxShares).Hint("--shares 10%%,20%%,30%%")
+		return workload.Errorf(workload.Invalid, "--shares has %d values; the limit is %d", len(texts), maxShares).Hint("--shares 10%%,20%%,30%%")
 	}
 	shares := []workload.PPM{0}
 	for _, text := range texts {
 		share, err := workload.ParseShare(text)
 		if err != nil || !strings.HasSuffix(strings.TrimSpace(text), "%") {
-			return workload.Errorf(workload.Invalid, "--shares: %.80q is no share from 0%% to 100%%", text).Hint("--shares 10%%,20%%,30%%")
+			return workload.Errorf(workload.Invalid, "--shares: %.80q is not a percentage from 0%% to 100%%", text).Hint("--shares 10%%,20%%,30%%")
 		}
 		shares = append(shares, share)
 	}
@@ -200,12 +200,12 @@ func checkSize(s *conversion.Study, servers int64) error {
 	each := float64(s.Server.Price+s.Server.Upkeep) + float64(s.OneOffPerKW)*float64(s.Server.Draw.Busy)/1000
 	switch {
 	case servers == 0:
-		return workload.Errorf(workload.Invalid, "no share of %s feeds a server of %s", workload.FormatWatts(s.Connection), workload.FormatWatts(s.ServerWatts())).
-			Hint("give larger --shares, or the --connection")
+		return workload.Errorf(workload.Invalid, "none of the shares of %s is enough to power a server of %s", workload.FormatWatts(s.Connection), workload.FormatWatts(s.ServerWatts())).
+			Hint("give larger --shares, or a larger --connection")
 	case servers > (MaxDevices-int64(s.Today.Start.Devices.Len()))/s.Server.GPUs:
 		return workload.Errorf(workload.Invalid, "with %d servers the fleet has more than %d devices", servers, MaxDevices).Hint("check --connection and --server-power")
 	case (float64(servers)*each+float64(s.OneOff))/1e6 > maxInvestment:
-		return workload.Errorf(workload.Invalid, "%d servers would cost more than %d", servers, int64(maxInvestment)).Hint("check the prices, or count in a larger --currency")
+		return workload.Errorf(workload.Invalid, "%d servers would cost more than %d", servers, int64(maxInvestment)).Hint("check the prices, or use a --currency with a larger unit")
 	}
 	return nil
 }

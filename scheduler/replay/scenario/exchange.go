@@ -44,7 +44,7 @@ func (l *loader) readExchange(prices ...series) error {
 			continue
 		}
 		if foreign.Currency != "" && foreign.Currency != s.Currency {
-			return workload.Errorf(workload.Invalid, "%s, %s and %s are three currencies, and --fx converts one into another", l.currency, foreign.Currency, s.Currency).Hint("give prices in two of them")
+			return workload.Errorf(workload.Invalid, "%s, %s and %s are three currencies, but --fx converts only between two", l.currency, foreign.Currency, s.Currency).Hint("give prices in two of them")
 		}
 		foreign = s
 	}
@@ -57,7 +57,7 @@ func (l *loader) readExchange(prices ...series) error {
 		return nil
 	}
 	if text == "" {
-		return workload.Errorf(workload.Invalid, "%s is in %s, and the replay counts in %s", foreign.source, foreign.Currency, l.currency).
+		return workload.Errorf(workload.Invalid, "%s is in %s, but the replay's currency is %s", foreign.source, foreign.Currency, l.currency).
 			Hint("give --fx '1 %s = RATE %s', or --fx FILE with that rate by day", base, quote)
 	}
 	m := equation.FindStringSubmatch(text)

@@ -79,7 +79,7 @@ func TestADoubtfulFigureIsAskedAbout(t *testing.T) {
 		{func(in *Inputs) { in.Power = file(t, "date,price\n2025-06-01,0.03\n2025-06-02,0.06\n") }, "--power-unit USD/kWh"},
 		{func(in *Inputs) {
 			in.Power, in.Region = file(t, "date,hub,USD/MWh\n2025-06-01,A,30\n2025-06-01,B,40\n"), "C9"
-		}, "there are A, B"},
+		}, "are A, B"},
 		{func(in *Inputs) { in.Power = file(t, "date,USD/MWh\n2025-06-01,30\n2025-06-02,90000\n2025-06-03,30\n") }, "give --trust-prices"},
 		{func(in *Inputs) { in.Power = "45 USD/kWh" }, "--trust-prices"},
 		{func(in *Inputs) { in.Power = "0.1 EUR/kWh" }, "--fx '1 EUR = RATE USD'"},

@@ -70,7 +70,7 @@ func (l *loader) fleetOf(t *list) (fleet, error) {
 		a.price, a.life = t.column(priceNames), t.column(lifeNames)
 	}
 	if a.model < 0 {
-		return f, workload.Errorf(workload.Invalid, "%s has no column model", t.HeaderLocation()).Hint("call the column with the devices' models so; there are %s", tabular.JoinNames(t.Columns))
+		return f, workload.Errorf(workload.Invalid, "%s has no column model", t.HeaderLocation()).Hint("rename the column of device models to model; the columns are %s", tabular.JoinNames(t.Columns))
 	}
 	t.dropRemarks(func(row int) bool { return ratingOf(workload.ModelName(t.text(row, a.model))).kind != "" })
 	nodeIndex, total, readings := map[string]int{}, int64(0), map[workload.ModelName][]rating{}

@@ -71,7 +71,7 @@ func (l *loader) depreciation(period workload.Window) (*workload.Money, error) {
 		}
 	}
 	if !priced {
-		return nil, workload.Errorf(workload.Invalid, "--depreciation: no device has a price").Hint("give --fleet the columns price and life, or a DeviceProfile the key hardware")
+		return nil, workload.Errorf(workload.Invalid, "--depreciation: no device has a price").Hint("add the columns price and life to the --fleet file, or set hardware in a DeviceProfile")
 	}
 	if len(unpriced) > 0 {
 		l.note("these models have no price, and no depreciation: %s", strings.Join(slices.Sorted(maps.Keys(unpriced)), ", "))

@@ -69,7 +69,7 @@ func readHistory(dir string) (*record, error) {
 		return nil, workload.Errorf(workload.Invalid, "--history: %w", err).Hint("name the data folder of a server, or a copy of its folder history")
 	}
 	if err == nil && r.begins == 0 {
-		err = workload.Errorf(workload.Invalid, "--history: the cluster of %s has had no device", dir)
+		err = workload.Errorf(workload.Invalid, "--history: the cluster of %s never had any devices", dir)
 	}
 	maps.Insert(r.jobs, s.Jobs.Refs())
 	for feed, hours := range r.corrected { // Each feed stands alone, so the order does not matter.

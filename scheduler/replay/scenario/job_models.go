@@ -72,7 +72,7 @@ func (l *loader) usualBid() (workload.Rate, error) {
 	}
 	bid, ok := l.rate(l.Bid, "GPU-h")
 	if !ok || bid <= 0 {
-		return 0, workload.Errorf(workload.Invalid, "--bid %q is no price of a GPU-hour in %s", l.Bid, l.currency).Hint("--bid '1.20 %s/GPU-h'", l.currency)
+		return 0, workload.Errorf(workload.Invalid, "invalid --bid %q: must be a price per GPU-hour in %s", l.Bid, l.currency).Hint("--bid '1.20 %s/GPU-h'", l.currency)
 	}
 	return bid, nil
 }

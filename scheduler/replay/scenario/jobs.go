@@ -56,7 +56,7 @@ func traceOf(t *list, fx exchange, dates, zone string) (trace, error) {
 	}
 	if l.submit < 0 && l.start >= 0 {
 		l.submit = l.start
-		t.AddNote("there is no column Submit, so each job comes at its start")
+		t.AddNote("there is no column Submit, so each job's start time is used as its submit time")
 	}
 	if l.duration < 0 {
 		l.end = t.column(names{"deletion time", "end", "ended", "end time", "finished"})
@@ -65,8 +65,8 @@ func traceOf(t *list, fx exchange, dates, zone string) (trace, error) {
 		l.resources = t.column(resourceNames)
 	}
 	if l.submit < 0 || max(l.gpus, l.resources) < 0 || max(l.duration, l.end) < 0 {
-		return trace{}, workload.Errorf(workload.Invalid, "%s does not say when each job comes, how many GPUs it needs, and for how long", t.HeaderLocation()).
-			Hint("give it the columns submit_s, duration_s and gpus, or export Slurm's jobs with: %s", sacctCommand)
+		return trace{}, workload.Errorf(workload.Invalid, "%s needs columns for each job's submit time, GPU count and duration", t.HeaderLocation()).
+			Hint("add the columns submit_s, duration_s and gpus, or export Slurm's jobs with: %s", sacctCommand)
 	}
 	t.dropRemarks(func(row int) bool {
 		return strings.ContainsAny(t.text(row, l.submit), "0123456789") && t.text(row, max(l.gpus, l.resources)) != ""

@@ -161,7 +161,7 @@ func (l *loader) contract() error {
 	if l.DemandCharge != "" {
 		price, ok := l.rate(l.DemandCharge, "kW")
 		if !ok {
-			return workload.Errorf(workload.Invalid, "--demand-charge %q is no price of a kW in %s", l.DemandCharge, l.currency).Hint("--demand-charge '10 %s/kW'", l.currency)
+			return workload.Errorf(workload.Invalid, "invalid --demand-charge %q: must be a price per kW in %s", l.DemandCharge, l.currency).Hint("--demand-charge '10 %s/kW'", l.currency)
 		}
 		charge = config.DemandCharges{{Price: config.Amount{Micro: int64(price), Currency: l.currency}, Per: "month"}}
 	}
@@ -184,7 +184,7 @@ func (l *loader) contract() error {
 			continue
 		}
 		if site.Tariff == "" && l.Power == "" {
-			return workload.Errorf(workload.Invalid, "energy has no price at site %s", d.Name).Hint("give --power a file or a flat price, or --policy a Site with a Tariff")
+			return workload.Errorf(workload.Invalid, "site %s has no energy price", d.Name).Hint("give --power a file or a flat price, or --policy a Site with a Tariff")
 		}
 		site.Tariff = cmp.Or(site.Tariff, own)
 		if l.Quota != "" {
@@ -193,7 +193,7 @@ func (l *loader) contract() error {
 				amount, err = share.Of(most*monthHours, workload.Down), nil
 			}
 			if err != nil || amount <= 0 {
-				return workload.Errorf(workload.Invalid, "--quota %q is neither a share above 0 and up to 100%% nor an energy", l.Quota).Hint("--quota 70%% or --quota 500MWh")
+				return workload.Errorf(workload.Invalid, "invalid --quota %q: must be a percentage above 0 and up to 100%%, or an amount of energy", l.Quota).Hint("--quota 70%% or --quota 500MWh")
 			}
 			site.EnergyQuota = &config.EnergyQuota{Amount: amount, Per: "month"}
 			l.note("site %s may use %s MWh a month; at %s it could use %s", d.Name, workload.Decimal(amount, 1), workload.FormatWatts(most), workload.Decimal(most*monthHours, 1))

@@ -195,7 +195,7 @@ func (l *loader) usePrice(f priceFlag, s series) error {
 	unit := s.Currency + f.per
 	_, judged := config.Magnitude(s.Currency)
 	if usd := median * worth(s.Currency); judged && !l.TrustPrices && usd != 0 && (usd < low || usd > f.high) {
-		err := workload.Errorf(workload.Invalid, "%s: a usual price of %.6g %s is not plausible", s.source, median, unit)
+		err := workload.Errorf(workload.Invalid, "%s: a median price of %.6g %s is not plausible", s.source, median, unit)
 		if s.UnitKnown {
 			return err.Hint("correct the unit or the numbers, or give --trust-prices if they are right")
 		}
@@ -224,7 +224,7 @@ func (l *loader) readPrices() (err error) {
 	_, fixed := l.policy.Get(config.Key{Kind: config.KindCluster, Name: config.ClusterName})
 	l.currency = l.policy.Cluster().Currency
 	if l.Currency != "" && l.Currency != l.currency && (fixed || l.record != nil) {
-		return workload.Errorf(workload.Invalid, "--currency %s: the policy counts in %s", l.Currency, l.currency).Hint("leave --currency out")
+		return workload.Errorf(workload.Invalid, "--currency %s: the policy's currency is %s", l.Currency, l.currency).Hint("leave --currency out")
 	}
 	l.currency = cmp.Or(l.Currency, l.currency)
 	var power, hashprice series

@@ -246,7 +246,7 @@ func (r rating) profile(model workload.ModelName, currency string) (config.Docum
 	}
 	docs, err := config.Parse("profile", []byte("kind: DeviceProfile\nmodel: m\n"+rest))
 	if err != nil {
-		return config.Document{}, "", workload.Errorf(workload.Invalid, "%s: the figures of %.60q make no profile", r.location, model).Hint("give --policy a DeviceProfile")
+		return config.Document{}, "", workload.Errorf(workload.Invalid, "%s: cannot build a device profile from the values for %.60q", r.location, model).Hint("add a DeviceProfile to --policy")
 	}
 	docs[0].Name = string(model)
 	return docs[0], assumed, nil

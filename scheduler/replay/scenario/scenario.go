@@ -43,13 +43,13 @@ type Inputs struct {
 // check refuses a flag whose value is wrong whatever the files say.
 func (in Inputs) check() error {
 	if in.Step != 0 && (in.Step < time.Second || time.Hour%in.Step != 0) {
-		return workload.Errorf(workload.Invalid, "--step %s does not divide an hour, or is below 1s", in.Step).Hint("--step 15m")
+		return workload.Errorf(workload.Invalid, "invalid --step %s: must be at least 1s and divide an hour evenly", in.Step).Hint("--step 15m")
 	}
 	if in.Loading < 0 || in.Loading > maxLoading {
 		return workload.Errorf(workload.Invalid, "--loading %s is not between 0s and %s", in.Loading, workload.FormatSpan(maxLoading)).Hint("--loading 2m")
 	}
 	if in.CheckpointEvery != 0 && in.CheckpointEvery < time.Second {
-		return workload.Errorf(workload.Invalid, "--checkpoint-every %s is below 1s", in.CheckpointEvery).Hint("1s stands for jobs that save when they are stopped")
+		return workload.Errorf(workload.Invalid, "--checkpoint-every %s is below 1s", in.CheckpointEvery).Hint("use 1s for jobs that checkpoint when they are stopped")
 	}
 	if _, err := time.LoadLocation(in.Zone); err != nil || in.Zone == "Local" {
 		return workload.Errorf(workload.Invalid, "--zone %q is not a time zone such as Europe/Berlin", in.Zone)
@@ -303,7 +303,7 @@ func (l *loader) period(all []series) (from, until workload.Instant, err error) 
 	if l.record != nil {
 		until, shortest = l.record.last.At, "the history"
 		if from < l.record.begins {
-			return 0, 0, workload.Errorf(workload.Invalid, "--from %s lies before the history, which begins at %s", l.From, clock(l.record.begins))
+			return 0, 0, workload.Errorf(workload.Invalid, "--from %s is before the history, which begins at %s", l.From, clock(l.record.begins))
 		}
 	}
 	for _, s := range timed {
@@ -318,7 +318,7 @@ func (l *loader) period(all []series) (from, until workload.Instant, err error) 
 		case err != nil:
 			return 0, 0, err
 		case until != 0 && to > until+day:
-			return 0, 0, workload.Errorf(workload.Invalid, "--to %s lies beyond %s, which ends at %s", l.To, shortest, clock(until)).Hint("leave --to out to play all of it")
+			return 0, 0, workload.Errorf(workload.Invalid, "--to %s is after %s, which ends at %s", l.To, shortest, clock(until)).Hint("omit --to to replay to the end")
 		case until == 0 || to < until:
 			until = to
 		}
@@ -334,7 +334,7 @@ func (l *loader) period(all []series) (from, until workload.Instant, err error) 
 	}
 	switch until = market.HourOf(until); {
 	case from <= 0 || until == 0:
-		return 0, 0, workload.Errorf(workload.Invalid, "no series says which days are played").Hint("give --from and --to, after 1970")
+		return 0, 0, workload.Errorf(workload.Invalid, "cannot determine the replay period from the input").Hint("give --from and --to, after 1970")
 	case until <= from:
 		return 0, 0, workload.Errorf(workload.Invalid, "no full hour lies between %s and %s", clock(from), clock(until))
 	case until-from > MaxDays*day:
@@ -353,7 +353,7 @@ func (l *loader) instant(flag, text string, end bool) (workload.Instant, error) 
 	}
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return 0, workload.Errorf(workload.Invalid, "%s %q is neither a day such as 2024-01-31 nor a moment such as 2024-01-31T12:00:00Z", flag, text)
+		return 0, workload.Errorf(workload.Invalid, "%s %q is neither a date such as 2024-01-31 nor a timestamp such as 2024-01-31T12:00:00Z", flag, text)
 	}
 	return workload.InstantOf(t), nil
 }

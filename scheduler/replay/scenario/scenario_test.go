@@ -64,12 +64,12 @@ func TestBadInputIsToldWithItsPlace(t *testing.T) {
 		`describes the model "M59"`:           func(in *Inputs) { in.Fleet = file(t, "model,count\nM59,4\n") },
 		"more than 100000 devices":            func(in *Inputs) { in.Fleet = file(t, "model,count\nS9,1\nS9,100000\n") },
 		`in.csv:2: duration_s "-5"`:           func(in *Inputs) { in.Jobs = file(t, "submit_s,duration_s,gpus\n0,-5,1\n") },
-		"and for how long":                    func(in *Inputs) { in.Jobs = file(t, "arrival_s,steps,gpus\n0,5,1\n") },
+		"GPU count and duration":              func(in *Inputs) { in.Jobs = file(t, "arrival_s,steps,gpus\n0,5,1\n") },
 		"--quota \"0.7\"":                     func(in *Inputs) { in.Quota = "0.7" },
-		"no price of a kW in EUR":             func(in *Inputs) { in.DemandCharge = "10 USD/kW" },
-		"--to 2024-04-01 lies beyond":         func(in *Inputs) { in.To = "2024-04-01" },
+		"a price per kW in EUR":               func(in *Inputs) { in.DemandCharge = "10 USD/kW" },
+		"--to 2024-04-01 is after":            func(in *Inputs) { in.To = "2024-04-01" },
 		"no full hour":                        func(in *Inputs) { in.From, in.To = "2024-03-02", "2024-03-01" },
-		"energy has no price":                 func(in *Inputs) { in.Power, in.Hashprice = "", "" },
+		"has no energy price":                 func(in *Inputs) { in.Power, in.Hashprice = "", "" },
 		"holds no history":                    func(in *Inputs) { in.History = t.TempDir() },
 	} {
 		in := quick(t)

@@ -92,8 +92,8 @@ func (l *loader) read(name string) (series, error) {
 	}
 	i := slices.IndexFunc(d.Feed.Sources, func(src config.FeedSource) bool { return src.URL == "" })
 	if i < 0 {
-		return s, workload.Errorf(workload.Invalid, "Feed/%s is an address, which gives no past values", name).
-			Hint("give it a file as its source, or give --power, --hashprice or --history")
+		return s, workload.Errorf(workload.Invalid, "Feed/%s has only URL sources, so it has no past values to replay", name).
+			Hint("give the feed a file as its source, or give --power, --hashprice or --history")
 	}
 	src := d.Feed.Sources[i]
 	if src.Value != "" {

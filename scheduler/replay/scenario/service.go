@@ -80,7 +80,7 @@ func (l *loader) service(d *demand, from, until workload.Instant) (*replay.Servi
 	value := &spec.Job.Value
 	bid, converted := l.fx.convert(int64(value.Bid), cmp.Or(value.Currency, l.currency))
 	if !converted {
-		return nil, workload.Errorf(workload.Invalid, "%s: job.value.bid is in %s, and the report in %s", l.Service, value.Currency, l.currency).Hint("give --fx a fixed rate")
+		return nil, workload.Errorf(workload.Invalid, "%s: job.value.bid is in %s, but the report is in %s", l.Service, value.Currency, l.currency).Hint("give --fx a fixed rate")
 	}
 	value.Bid, value.Currency = workload.Rate(bid), ""
 	if (config.Rules{Set: l.policy}).Bid(spec.Job) == 0 {
@@ -106,7 +106,7 @@ func (l *loader) offerNodes(spec workload.ServiceSpec) error {
 		}
 	}
 	if offered == 0 {
-		return workload.Errorf(workload.Invalid, "%s: job.gang.gpus is %d, and no node has exactly so many GPUs", l.Service, gpus).
+		return workload.Errorf(workload.Invalid, "%s: job.gang.gpus is %d, and no node has exactly that many GPUs", l.Service, gpus).
 			Hint("a replica lends a whole node: change the number, or give --fleet the column \"GPUs per node\"")
 	}
 	l.note("all nodes with as many GPUs as a replica can be lent to %s: %d of %d", spec.Lend.To, offered, len(l.nodes))

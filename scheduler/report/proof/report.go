@@ -66,7 +66,7 @@ func Plan(c Call, now workload.Instant, minutes int64) (*Report, error) {
 	minutes = min(minutes, r.Settlement)
 	r.Minutes = minutes
 	if rows := int64(r.End-r.From) / (minutes * minute); rows > MaxRows {
-		return nil, workload.Errorf(workload.Invalid, "by %d min the proof has %d rows, more than %d", minutes, rows, MaxRows).Hint("ask for longer rows: 5, 15, 30 or 60 minutes")
+		return nil, workload.Errorf(workload.Invalid, "at %d-minute intervals the proof has %d rows; the limit is %d", minutes, rows, MaxRows).Hint("use a longer interval: 5, 15, 30 or 60 minutes")
 	}
 	var steps []workload.Instant
 	for _, s := range c.Steps[1:] {

@@ -16,7 +16,7 @@ const clockSlack = time.Hour
 // if there is nothing to choose from.
 func Newest(names []Name, clusterID string, now time.Time) (Name, error) {
 	if len(names) == 0 {
-		return Name{}, workload.Errorf(workload.NotFound, "it holds no scheduled backup")
+		return Name{}, workload.Errorf(workload.NotFound, "the location holds no scheduled backup")
 	}
 	names = slices.SortedStableFunc(slices.Values(names), func(a, b Name) int { return b.Taken.Compare(a.Taken) })
 	var heads []Name // It holds the newest backup of each series.
@@ -29,16 +29,16 @@ func Newest(names []Name, clusterID string, now time.Time) (Name, error) {
 	}
 	switch {
 	case len(heads) > 1:
-		return Name{}, workload.Errorf(workload.Conflict, "it holds %d series of backups, of different clusters or from before and after a restore; the newest of each: %s", len(heads), firstNames(heads))
+		return Name{}, workload.Errorf(workload.Conflict, "the location holds %d series of backups, of different clusters or from before and after a restore; the newest of each: %s", len(heads), firstNames(heads))
 	case len(heads) == 1 && heads[0].Taken.After(now.Add(clockSlack)):
-		return Name{}, workload.Errorf(workload.Conflict, "its backup %s is dated in the future, so the names do not tell which is the newest", heads[0])
+		return Name{}, workload.Errorf(workload.Conflict, "backup %s is dated in the future, so the names do not tell which is the newest", heads[0])
 	case len(heads) == 1:
 		return heads[0], nil
 	}
 	if i := slices.IndexFunc(names, func(n Name) bool { return n.ClusterID == "" }); i >= 0 {
-		return Name{}, workload.Errorf(workload.Conflict, "its backup %s is of an earlier release, whose names do not tell two clusters apart", names[i])
+		return Name{}, workload.Errorf(workload.Conflict, "backup %s is from an earlier release, whose file names do not identify the cluster", names[i])
 	}
-	return Name{}, workload.Errorf(workload.NotFound, "it holds backups of other clusters, and none with the id %s", clusterID)
+	return Name{}, workload.Errorf(workload.NotFound, "the location holds backups of other clusters, and none with the id %s", clusterID)
 }
 
 func firstNames(names []Name) string {

@@ -96,7 +96,7 @@ func (j *Journal[T]) Sync() error {
 		return nil
 	}
 	if err := j.write(entries, m); err != nil {
-		return workload.Errorf(workload.Internal, "writing %s: %w", j.name, err).Hint("check the disk of this server; the missing entries are booked once the disk takes writes")
+		return workload.Errorf(workload.Internal, "writing %s: %w", j.name, err).Hint("check the disk of this server; the missing entries are booked once the disk is writable")
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()

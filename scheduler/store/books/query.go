@@ -87,7 +87,7 @@ func (q Question) grain() (grain, error) {
 	case q.has("hour") && q.ByJob():
 		return grain{}, workload.Errorf(workload.Invalid, "jobs are booked by the day, not by the hour").Hint("group by job and day, or by hour and person")
 	case q.Until != 0 && (q.ByJob() || q.Known):
-		return grain{}, workload.Errorf(workload.Invalid, "jobs and closed months are booked by the day, so they cannot be cut at an hour").Hint("ask for whole days")
+		return grain{}, workload.Errorf(workload.Invalid, "jobs and closed months are booked by the day, so the period cannot start or end within a day").Hint("ask for whole days")
 	case q.has("hour"):
 		return byHour, nil
 	case q.ByJob():
@@ -121,7 +121,7 @@ func (q Question) check() error {
 		return workload.Errorf(workload.Invalid, "reports cannot be grouped or filtered by %.40q", unknown[0]).Hint("%s", workload.UnknownNameHint(unknown[0], "keys", names))
 	}
 	if q.Known && (slices.Contains(q.By, "day") || slices.Contains(q.By, "hour") || q.From%100 > 1 || midnight(q.To).AddDate(0, 0, 1).Day() != 1) {
-		return workload.Errorf(workload.Invalid, "a correction names its month, not its day").Hint("ask for whole months, and not by day or hour")
+		return workload.Errorf(workload.Invalid, "corrections are booked by the month, not by the day").Hint("ask for whole months, and not by day or hour")
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (b *Books) Payments(ctx context.Context, from, to int, coin workload.CoinNa
 		}
 	}
 	if len(lots) > limit {
-		return nil, workload.Errorf(workload.Invalid, "more than %d payments", limit).Hint("ask for fewer days, or for one coin")
+		return nil, workload.Errorf(workload.Invalid, "the result has more than %d payments", limit).Hint("ask for fewer days, or for one coin")
 	}
 	return lots, b.read(ctx, func(tx *sql.Tx) error { return priceLots(ctx, tx, lots) })
 }

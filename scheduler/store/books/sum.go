@@ -68,7 +68,7 @@ func (q Question) newAggregator() (*aggregator, error) {
 	if job, asked := q.Where["job"]; asked {
 		var err error
 		if a.job, err = strconv.ParseInt(job, 10, 64); err != nil || a.job <= 0 {
-			return a, workload.Errorf(workload.Invalid, "job: %q is not a job's number", job)
+			return a, workload.Errorf(workload.Invalid, "job: %q is not a job ID", job)
 		}
 	}
 	return a, nil
@@ -169,7 +169,7 @@ func (a *aggregator) add(e *entry) error {
 		i, known := a.groups[g]
 		if !known {
 			if i = len(a.sums); a.MaxRows > 0 && i == a.MaxRows {
-				return workload.Errorf(workload.Invalid, "more than %d rows", a.MaxRows).Hint("choose a shorter period, group by fewer keys, or add a filter")
+				return workload.Errorf(workload.Invalid, "the result has more than %d rows", a.MaxRows).Hint("choose a shorter period, group by fewer keys, or add a filter")
 			}
 			a.groups[g], a.sums = i, append(a.sums, sum{group: g})
 		}

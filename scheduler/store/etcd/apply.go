@@ -22,7 +22,7 @@ func (s *Source) Apply(ctx context.Context, batch config.Batch, check int64) (in
 		return 0, workload.Errorf(workload.Invalid, "nothing to apply")
 	}
 	if len(batch.Edits) > MaxEdits {
-		return 0, workload.Errorf(workload.Exhausted, "%d documents at once; at most %d", len(batch.Edits), MaxEdits).Hint("apply them in parts")
+		return 0, workload.Errorf(workload.Exhausted, "cannot apply %d documents at once: the limit is %d", len(batch.Edits), MaxEdits).Hint("apply the documents in smaller batches")
 	}
 	logged := s.logged()
 	n := note{Actor: batch.Actor, At: batch.At, Comment: batch.Comment, Index: batch.Index, Log: logged.Cluster, From: batch.From, Client: batch.Client, Foreseen: batch.Foreseen}
@@ -106,10 +106,10 @@ func (s *Source) operations(n note, edits []config.Edit, passing func(config.Key
 			return nil, workload.Errorf(workload.Invalid, "%w", err)
 		}
 		if !reflect.DeepEqual(*back, *e.Put) {
-			return nil, workload.Errorf(workload.Invalid, "%s holds values that its kind cannot express", key)
+			return nil, workload.Errorf(workload.Invalid, "%s has values that cannot be encoded for its kind", key)
 		}
 		if size += len(at) + len(text); size > MaxBytes {
-			return nil, workload.Errorf(workload.Exhausted, "%d bytes and more at once; at most %d", size, MaxBytes).Hint("apply them in parts")
+			return nil, workload.Errorf(workload.Exhausted, "cannot apply %d bytes or more at once: the limit is %d", size, MaxBytes).Hint("apply the documents in smaller batches")
 		}
 		ops = append(ops, clientv3.OpPut(at, text))
 	}
@@ -241,7 +241,7 @@ func (s *Source) History(ctx context.Context, key config.Key) ([]config.Version,
 		out = append(out, v)
 	}
 	if len(out) == 0 {
-		return nil, workload.Errorf(workload.NotFound, "nothing is known of %s", key)
+		return nil, workload.Errorf(workload.NotFound, "no history found for %s", key)
 	}
 	slices.Reverse(out)
 	for i := range out {

@@ -74,7 +74,7 @@ func Dial(o Options) (*Source, error) {
 		MaxUnaryRetries: 3, RejectOldCluster: false, Logger: zap.NewNop(), DialOptions: options,
 	})
 	if err != nil {
-		return nil, workload.Errorf(workload.Unavailable, "reach etcd at %s: %w", strings.Join(o.Endpoints, ", "), err)
+		return nil, workload.Errorf(workload.Unavailable, "cannot reach etcd at %s: %w", strings.Join(o.Endpoints, ", "), err)
 	}
 	return New(client, o), nil
 }
@@ -112,7 +112,7 @@ func (o Options) tls() (*tls.Config, error) {
 	if o.CACert != "" {
 		pem, err := os.ReadFile(o.CACert)
 		if err != nil {
-			return nil, workload.Errorf(workload.Invalid, "read etcd's certificate authority: %w", err)
+			return nil, workload.Errorf(workload.Invalid, "cannot read etcd's certificate authority: %w", err)
 		}
 		c.RootCAs = x509.NewCertPool()
 		if !c.RootCAs.AppendCertsFromPEM(pem) {
@@ -122,7 +122,7 @@ func (o Options) tls() (*tls.Config, error) {
 	if o.Cert != "" || o.Key != "" {
 		pair, err := tls.LoadX509KeyPair(o.Cert, o.Key)
 		if err != nil {
-			return nil, workload.Errorf(workload.Invalid, "read the certificate for etcd: %w", err)
+			return nil, workload.Errorf(workload.Invalid, "cannot read the certificate for etcd: %w", err)
 		}
 		c.Certificates = []tls.Certificate{pair}
 	}

@@ -92,13 +92,13 @@ func Embed(dir string, o EmbedOptions) (*Embedded, error) {
 	if o.Peering != nil {
 		if err := e.startPeer(e.settings(o, dir), o.Log); err != nil {
 			e.Close()
-			return nil, workload.Errorf(workload.Unavailable, "start etcd on %s: %w", dir, err)
+			return nil, workload.Errorf(workload.Unavailable, "cannot start etcd on %s: %w", dir, err)
 		}
 		return e, nil
 	}
 	if e.etcd, err = embed.StartEtcd(e.settings(o, dir)); err != nil {
 		e.Close()
-		return nil, workload.Errorf(workload.Unavailable, "start etcd on %s: %w", dir, err)
+		return nil, workload.Errorf(workload.Unavailable, "cannot start etcd on %s: %w", dir, err)
 	}
 	late := time.NewTimer(o.Wait)
 	defer late.Stop()
@@ -106,7 +106,7 @@ func Embed(dir string, o EmbedOptions) (*Embedded, error) {
 	case <-e.etcd.Server.ReadyNotify():
 		return e, nil
 	case err = <-e.etcd.Err():
-		err = workload.Errorf(workload.Unavailable, "start etcd on %s: %w", dir, err)
+		err = workload.Errorf(workload.Unavailable, "cannot start etcd on %s: %w", dir, err)
 	case <-e.etcd.Server.StopNotify():
 		err = workload.Errorf(workload.Unavailable, "etcd on %s stopped while starting", dir)
 	case <-late.C:
@@ -127,7 +127,7 @@ func lock(dir string) (*os.File, error) {
 		}
 		f.Close()
 	}
-	return nil, workload.Errorf(workload.Unavailable, "take the data directory %s of etcd: %w", dir, err).
+	return nil, workload.Errorf(workload.Unavailable, "cannot lock the data directory %s of etcd: %w", dir, err).
 		Hint("another process may hold it; see: fuser %s", path)
 }
 

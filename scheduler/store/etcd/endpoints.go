@@ -27,7 +27,7 @@ func schemeOf(endpoint string) (string, error) {
 	}
 	u, err := url.Parse(endpoint)
 	if err != nil || (u.Scheme != schemeTLS && u.Scheme != schemeClear) || u.Host == "" {
-		return "", workload.Errorf(workload.Invalid, "%q is no endpoint of etcd", endpoint).Hint("write https://HOST:2379")
+		return "", workload.Errorf(workload.Invalid, "invalid etcd endpoint %q", endpoint).Hint("write https://HOST:2379")
 	}
 	return u.Scheme, nil
 }
@@ -45,8 +45,8 @@ func (o Options) secure() (bool, error) {
 	}
 	plain, tls := schemes[schemeClear], schemes[schemeTLS]
 	if plain != "" && tls != "" {
-		return false, workload.Errorf(workload.Invalid, "the endpoints of etcd disagree: %s is with TLS, %s is without", tls, plain).
-			Hint("write all with https://")
+		return false, workload.Errorf(workload.Invalid, "etcd endpoints mix schemes: %s uses TLS, %s does not", tls, plain).
+			Hint("use https:// for all endpoints")
 	}
 	given := o.CACert != "" || o.Cert != "" || o.Key != ""
 	secure := plain == "" && (tls != "" || given)

@@ -40,27 +40,27 @@ func (s *Source) failure(op string, err error) error {
 	}
 	switch {
 	case errors.Is(told, rpctypes.ErrNoSpace):
-		return workload.Errorf(workload.Exhausted, "%s: etcd has used up its space", op).
+		return workload.Errorf(workload.Exhausted, "%s: etcd has exceeded its space quota", op).
 			Hint("compact and defragment etcd, then: etcdctl alarm disarm")
 	case errors.Is(told, rpctypes.ErrRequestTooLarge), errors.Is(told, rpctypes.ErrTooManyOps):
 		return workload.Errorf(workload.Exhausted, "%s: etcd refuses the request as too large: %w", op, err).Hint("apply fewer documents at once")
 	case errors.Is(told, rpctypes.ErrPermissionDenied):
-		return workload.Errorf(workload.Unavailable, "%s: etcd does not let %s do this: %w", op, s.describeUser(), told).
-			Hint("give its role the right: etcdctl role grant-permission ROLE --prefix=true readwrite %s", s.prefix)
+		return workload.Errorf(workload.Unavailable, "%s: etcd denied permission to %s: %w", op, s.describeUser(), told).
+			Hint("grant its role access: etcdctl role grant-permission ROLE --prefix=true readwrite %s", s.prefix)
 	case errors.Is(told, rpctypes.ErrUserEmpty):
-		return workload.Errorf(workload.Unavailable, "%s: etcd asks for a user, and this server names none: %w", op, told).
+		return workload.Errorf(workload.Unavailable, "%s: etcd requires authentication, but no user is configured: %w", op, told).
 			Hint("start the server with --etcd-username and SLUICE_ETCD_PASSWORD, or with a certificate whose CN is a user of etcd")
 	case errors.Is(told, rpctypes.ErrAuthFailed):
-		return workload.Errorf(workload.Unavailable, "%s: etcd does not know %s, or not by this password: %w", op, s.describeUser(), told).
+		return workload.Errorf(workload.Unavailable, "%s: etcd authentication failed for %s (wrong user name or password): %w", op, s.describeUser(), told).
 			Hint("check --etcd-username and SLUICE_ETCD_PASSWORD against: etcdctl user list")
 	case errors.Is(told, rpctypes.ErrInvalidAuthToken):
-		return workload.Errorf(workload.Unavailable, "%s: etcd refuses the token that it has just given %s: %w", op, s.describeUser(), told).
+		return workload.Errorf(workload.Unavailable, "%s: etcd rejected the auth token that it just issued to %s: %w", op, s.describeUser(), told).
 			Hint("start every member of etcd with the same --auth-token, and check their clocks")
 	case told.Code() == codes.Unavailable:
-		return workload.Errorf(workload.Unavailable, "%s: etcd answers at %s and cannot serve: %w", op, s.endpoints, told).
+		return workload.Errorf(workload.Unavailable, "%s: etcd at %s is reachable but cannot serve requests: %w", op, s.endpoints, told).
 			Hint("check that a majority of its members runs: etcdctl endpoint status --cluster")
 	}
-	return workload.Errorf(workload.Unavailable, "%s: etcd refuses: %w", op, told).Hint("see the log of etcd")
+	return workload.Errorf(workload.Unavailable, "%s: etcd rejected the request: %w", op, told).Hint("see the log of etcd")
 }
 
 // mayHaveApplied reports whether a failed write may still have been applied.

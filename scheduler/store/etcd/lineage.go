@@ -173,6 +173,6 @@ func differences(from, to *config.Set) (edits []config.Edit) {
 
 // errOlder is the error that a writer gets when the policy cannot be written back to etcd.
 func errOlder(prefix string) error {
-	return workload.Errorf(workload.Conflict, "etcd holds an older copy of the policy, and others write to it: nothing was changed").
+	return workload.Errorf(workload.Conflict, "etcd holds an older copy of the policy, and another client is writing to it: nothing was changed").
 		Hint("find the program that writes below %s, then apply again", prefix)
 }

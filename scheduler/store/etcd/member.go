@@ -43,7 +43,7 @@ func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Member
 	at, name, peer := strings.Join(endpoints, ", "), seat.Name, seat.Peer
 	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, TLS: conf, DialTimeout: joinTimeout, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{keepHandshake}})
 	if err != nil {
-		return "", false, workload.Errorf(workload.Unavailable, "reach etcd at %s: %w", at, err)
+		return "", false, workload.Errorf(workload.Unavailable, "cannot reach etcd at %s: %w", at, err)
 	}
 	defer client.Close()
 	ask := func(f func(context.Context) error) error {
@@ -81,7 +81,7 @@ func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Member
 			seated, fresh = true, !started
 		case here || m.Name == name:
 			if err := ask(func(ctx context.Context) error { _, err := client.MemberRemove(ctx, m.ID); return err }); err != nil {
-				return "", false, workload.Errorf(workload.Unavailable, "take the former member %s out of the etcd at %s: %w", m.Name, at, err).Hint("start etcd on the other servers")
+				return "", false, workload.Errorf(workload.Unavailable, "cannot remove the former member %s from etcd at %s: %w", m.Name, at, err).Hint("start etcd on the other servers")
 			}
 		}
 	}
@@ -94,8 +94,8 @@ func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Member
 			}
 			return err
 		}); err != nil {
-			return "", false, workload.Errorf(workload.Unavailable, "take %s into the etcd at %s: %w", name, at, err).
-				Hint("each member has to run before the next one joins; sluice cluster remove takes out a server that is gone")
+			return "", false, workload.Errorf(workload.Unavailable, "cannot add member %s to etcd at %s: %w", name, at, err).
+				Hint("each member has to run before the next one joins; sluice cluster remove removes a server that is gone")
 		}
 	}
 	var parts []string

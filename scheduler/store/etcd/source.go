@@ -181,7 +181,7 @@ func decode(key config.Key, file string, value []byte) (*config.Document, error)
 		return nil, err
 	}
 	if len(docs) != 1 || docs[0].Key() != key {
-		return nil, workload.Errorf(workload.Invalid, "holds %s instead of this one document", docs[0].Key())
+		return nil, workload.Errorf(workload.Invalid, "contains %s, but must contain only the document that its key names", docs[0].Key())
 	}
 	return &docs[0], nil
 }

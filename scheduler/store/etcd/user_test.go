@@ -37,8 +37,8 @@ func TestEndpointsAgreeOnTLS(t *testing.T) {
 	}{
 		"all with TLS":               {etcd.Options{Endpoints: []string{"https://a:1", "https://b:1"}, Username: "u", Password: "p"}, ""},
 		"none with TLS":              {etcd.Options{Endpoints: []string{"http://a:1", "http://b:1"}}, ""},
-		"mixed":                      {etcd.Options{Endpoints: []string{"https://a:1", "http://b:1"}}, "disagree"},
-		"mixed, clear first":         {etcd.Options{Endpoints: []string{"http://b:1", "https://a:1"}, Username: "u", Password: "p"}, "disagree"},
+		"mixed":                      {etcd.Options{Endpoints: []string{"https://a:1", "http://b:1"}}, "mix schemes"},
+		"mixed, clear first":         {etcd.Options{Endpoints: []string{"http://b:1", "https://a:1"}, Username: "u", Password: "p"}, "mix schemes"},
 		"a password in clear":        {etcd.Options{Endpoints: []string{"http://a:1"}, Username: "u", Password: "p"}, "needs TLS"},
 		"a CA, yet in clear":         {etcd.Options{Endpoints: []string{"http://a:1"}, CACert: pair + ".pem", Username: "u", Password: "p"}, "needs TLS"},
 		"a CA without a password":    {etcd.Options{Endpoints: []string{"http://a:1"}, CACert: pair + ".pem"}, ""},
@@ -46,7 +46,7 @@ func TestEndpointsAgreeOnTLS(t *testing.T) {
 		"no scheme, without one":     {etcd.Options{Endpoints: []string{"a:1"}, Username: "u", Password: "p"}, "needs TLS"},
 		"a socket":                   {etcd.Options{Endpoints: []string{"unix:///x"}, Username: "u", Password: "p"}, ""},
 		"a socket and a host":        {etcd.Options{Endpoints: []string{"unix:///x", "a:1"}, Username: "u", Password: "p"}, "needs TLS"},
-		"a scheme that nobody knows": {etcd.Options{Endpoints: []string{"htps://a:1"}}, "no endpoint"},
+		"a scheme that nobody knows": {etcd.Options{Endpoints: []string{"htps://a:1"}}, "invalid etcd endpoint"},
 		"capitals":                   {etcd.Options{Endpoints: []string{"HTTPS://a:1"}, Username: "u", Password: "p"}, ""},
 	} {
 		s, err := etcd.Dial(c.o)
@@ -193,7 +193,7 @@ func TestRefusalsAreNamed(t *testing.T) {
 	for name, c := range map[string]struct{ user, password, text, next string }{
 		"without rights": {"nobody", "nobody", "permission denied", "grant-permission"},
 		"wrong password": {"sluice", "wrong", "password", "--etcd-username"},
-		"without a user": {"", "", "names none", "--etcd-username"},
+		"without a user": {"", "", "no user is configured", "--etcd-username"},
 	} {
 		s := x.as(c.user, c.password)
 		_, read := s.Load(t.Context())

@@ -205,7 +205,7 @@ func (l *Log) Link(archived []Archived) error {
 	for _, a := range archived {
 		overlaps := len(l.segs) > 0 && a.First <= l.segs[len(l.segs)-1].end.Index
 		if !a.valid() || overlaps || a.End.Index > l.head.Index {
-			return workload.Errorf(workload.Invalid, "the archived file %.200q has no place in this history", a.Object)
+			return workload.Errorf(workload.Invalid, "the archived file %.200q is invalid or does not fit this history", a.Object)
 		}
 		if err := writeStub(l.dir, a); err != nil {
 			return err

@@ -97,7 +97,7 @@ func (l *Log) importFile(in *lineReader) (added int, more bool, err error) {
 		case e.Index <= s.end.Index:
 			continue
 		case e.Prev != s.end.Hash, e.Index > bound, exact && e.Index == bound && e.Hash != want:
-			return 0, false, workload.Errorf(workload.Conflict, "importing history: entry %d with hash %s does not lie between entry %d and the local entries after the gap", e.Index, e.Hash, s.end.Index).
+			return 0, false, workload.Errorf(workload.Conflict, "importing history: entry %d with hash %s does not fit between entry %d and the local entries after the gap", e.Index, e.Hash, s.end.Index).
 				Hint("the two servers have different histories; compare with a third before either is trusted")
 		}
 		if s.lines == 0 {

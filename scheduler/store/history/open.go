@@ -60,13 +60,13 @@ func Open(dir string) (*Log, error) {
 		}
 		if n := len(l.segs); n > 0 && s.first <= l.segs[n-1].end.Index {
 			return nil, workload.Errorf(workload.Internal, "%s begins with entry %d, which %s holds already", filepath.Join(dir, name), s.first, l.segs[n-1].name).
-				Hint("one of the two does not belong here; move it away and start again")
+				Hint("move away the file that does not belong to this history, and start again")
 		}
 		l.segs = append(l.segs, s)
 		l.head = s.end
 	}
 	if !marked {
-		return nil, workload.Errorf(workload.Internal, "the history in %s ends before entry %d, which was there and durable: its tail is missing", dir, m.Index).
+		return nil, workload.Errorf(workload.Internal, "the history in %s ends before entry %d, which had been synced to disk: its tail is missing", dir, m.Index).
 			Hint("restore %s from a backup of this server, or move the directory away, remove this server from the cluster and join it again", m.File)
 	}
 	if n := len(l.segs); n > 0 && l.segs[n-1].archived == nil && l.segs[n-1].size < l.rotate {

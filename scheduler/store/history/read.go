@@ -115,7 +115,7 @@ func (l *Log) lines(from Head, except []Archived) iter.Seq2[rawEntry, error] {
 
 func missing(at Head, next uint64) error {
 	return workload.Errorf(workload.Unavailable, "the history between entry %d and entry %d is not on this server yet", at.Index, next).
-		Hint("it is fetched from another server; ask again later or ask that one")
+		Hint("try again once it has been fetched, or ask another server")
 }
 
 // each reads one file as far as it is known to reach, and checks it again.

@@ -171,7 +171,7 @@ func (c *Config) fill() error {
 	case !workload.ValidName(c.ID):
 		return workload.Errorf(workload.Invalid, "server id %q must be 1 to 63 lower-case letters, digits or hyphens", c.ID)
 	case c.Dir == "" || c.Machine == nil || c.Listener == nil:
-		return workload.Errorf(workload.Invalid, "a replica needs a directory, a machine and a listener")
+		return workload.Errorf(workload.Invalid, "a replica needs a directory, a state machine and a listener")
 	case c.TLS == nil && !loopback(c.Listener.Addr()):
 		return workload.Errorf(workload.Invalid, "raft on %s needs TLS: without it only a loopback address is allowed", c.Listener.Addr())
 	}

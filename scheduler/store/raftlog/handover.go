@@ -38,7 +38,7 @@ func (r *Replica) Transfer(ctx context.Context, id string) error {
 	case !found:
 		return workload.Errorf(workload.NotFound, "server %q is not in the cluster", id)
 	case len(to) == 0:
-		return workload.Errorf(workload.Conflict, "server %s leads, and there is no other to hand over to", r.conf.ID)
+		return workload.Errorf(workload.Conflict, "cannot transfer leadership from server %s: no other eligible voter", r.conf.ID)
 	case !r.changing.TryLock():
 		return errChanging
 	}

@@ -97,7 +97,7 @@ func writeSynced(file, text string) error {
 func (r *Replica) stranger(id raft.ServerID) {
 	name, _ := nameOf(id)
 	if name != r.conf.ID {
-		r.conf.Logger.Warn("a peer looks here for another server", "server", r.conf.ID, "for", name)
+		r.conf.Logger.Warn("a peer expected a different server at this address", "server", r.conf.ID, "for", name)
 		return
 	}
 	<-r.ready
@@ -139,8 +139,8 @@ func (r *Replica) found() {
 }
 
 func (r *Replica) errLost() error {
-	return workload.Errorf(workload.Conflict, "the cluster knows server %s by a log that is not in %s: it was lost or replaced", r.conf.ID, r.conf.Dir).
-		Hint("bring that directory back; or, if it is gone permanently, run sluice cluster remove %s, and start this one with --join on an empty directory", r.conf.ID)
+	return workload.Errorf(workload.Conflict, "the Raft log that server %s joined the cluster with is not in %s: it was lost or replaced", r.conf.ID, r.conf.Dir).
+		Hint("restore the original data directory; or, if it is gone permanently, run sluice cluster remove %s, and start this one with --join on an empty directory", r.conf.ID)
 }
 
 // Dismiss ends this life for good: the server leaves, and never starts from this directory again.

@@ -27,13 +27,13 @@ func (r *Replica) AddLearner(ctx context.Context, n Server) error { return r.add
 
 func (r *Replica) add(ctx context.Context, n Server, votes bool) error {
 	if !workload.ValidName(n.ID) || n.Address == "" {
-		return workload.Errorf(workload.Invalid, "a member needs an id of a-z, 0-9 and hyphen, and an address, not %q at %q", n.ID, n.Address)
+		return workload.Errorf(workload.Invalid, "invalid member %q at %q: needs an id of a-z, 0-9 and hyphens, and an address", n.ID, n.Address)
 	}
 	for _, s := range r.Servers() {
 		switch {
 		case s.ID == n.ID && s.Life != n.Life:
-			return workload.Errorf(workload.Conflict, "server %s is in the cluster with the log of another data directory: this one was lost or replaced", n.ID).
-				Hint("bring that directory back; or, if it is gone permanently, run sluice cluster remove %s, and it joins again", n.ID)
+			return workload.Errorf(workload.Conflict, "server %s joined the cluster with a different data directory, which was lost or replaced", n.ID).
+				Hint("restore the original data directory; or, if it is gone permanently, run sluice cluster remove %s, and it joins again", n.ID)
 		case s.ID == n.ID && s.Address == n.Address && (s.Voter || !votes):
 			return r.VerifyLeader(ctx)
 		case s.ID != n.ID && s.Address == n.Address:

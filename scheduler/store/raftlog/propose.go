@@ -38,7 +38,7 @@ func (r *Replica) Propose(ctx context.Context, command []byte) (index uint64, re
 		case leader.ID == "" || leader.ID == r.conf.ID:
 			err = errNotTaken // an election is on; wait for its end below
 		case r.conf.Forwarder == nil:
-			return 0, nil, workload.Errorf(workload.NotLeader, "server %s does not lead; %s at %s does", r.conf.ID, leader.ID, leader.Address)
+			return 0, nil, workload.Errorf(workload.NotLeader, "server %s is not the leader; the leader is %s at %s", r.conf.ID, leader.ID, leader.Address)
 		default:
 			index, result, err = r.forward(ctx, leader, command)
 			if err != nil && workload.KindOf(err) == workload.NotLeader {
@@ -77,7 +77,7 @@ func (r *Replica) forward(ctx context.Context, leader Server, command []byte) (u
 	go func() {
 		for now, changed := r.LeaderChanged(); ; now, changed = r.LeaderChanged() {
 			if now.ID != "" && now.ID != leader.ID {
-				cancel(workload.Errorf(workload.Unavailable, "server %s leads in place of %s, which had the command and may have committed it", now.ID, leader.ID).
+				cancel(workload.Errorf(workload.Unavailable, "server %s took over as leader from %s, which received the command and may have committed it", now.ID, leader.ID).
 					Hint("send it again with the same request id"))
 				return
 			}
@@ -174,10 +174,10 @@ func (r *Replica) mapError(err error) error {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		return r.notLeader()
 	case errors.Is(err, raft.ErrLeadershipLost), errors.Is(err, raft.ErrAbortedByRestore):
-		return workload.Errorf(workload.Unavailable, "server %s ceased to lead before the command was committed; it may still take effect", r.conf.ID).
+		return workload.Errorf(workload.Unavailable, "server %s lost leadership before the command was committed; it may still take effect", r.conf.ID).
 			Hint("send it again with the same request id")
 	case errors.Is(err, raft.ErrEnqueueTimeout):
-		return workload.Errorf(workload.Unavailable, "server %s is too busy to take the command", r.conf.ID).Hint("send it again")
+		return workload.Errorf(workload.Unavailable, "server %s is too busy to accept the command", r.conf.ID).Hint("send it again")
 	default:
 		return workload.Errorf(workload.Internal, "raft: %w", err)
 	}
@@ -185,9 +185,9 @@ func (r *Replica) mapError(err error) error {
 
 func (r *Replica) notLeader() error {
 	if leader, ok := r.Leader(); ok && leader.ID != r.conf.ID {
-		return workload.Errorf(workload.NotLeader, "server %s does not lead; %s at %s does", r.conf.ID, leader.ID, leader.Address)
+		return workload.Errorf(workload.NotLeader, "server %s is not the leader; the leader is %s at %s", r.conf.ID, leader.ID, leader.Address)
 	}
-	return workload.Errorf(workload.NotLeader, "server %s does not lead, and knows of no leader", r.conf.ID)
+	return workload.Errorf(workload.NotLeader, "server %s is not the leader, and knows of no leader", r.conf.ID)
 }
 
 // noLeader says who is missing and since when.
@@ -213,7 +213,7 @@ func (r *Replica) noLeader() error {
 		}
 	}
 	if len(voters) == 0 {
-		return workload.Errorf(workload.Unavailable, "%s, and server %s is in no group yet", who.String(), r.conf.ID).
+		return workload.Errorf(workload.Unavailable, "%s, and server %s has not joined a cluster yet", who.String(), r.conf.ID).
 			Hint("join it to a running server, or start it as the first of a new cluster")
 	}
 	return workload.Errorf(workload.Unavailable, "%s", who.String()).

@@ -32,17 +32,17 @@ func (r *Replica) Replay(m Machine) (Found, error) {
 func ReplayDir(dir string, m Machine) (_ Found, err error) {
 	text, err := os.ReadFile(filepath.Join(dir, lifeFile))
 	if errors.Is(err, os.ErrNotExist) || (err == nil && !HasState(dir)) {
-		return Found{}, workload.Errorf(workload.NotFound, "%s holds no log of a server", dir).
-			Hint("--data-dir names the directory of a stopped server; with every disk lost, restore a backup: sluice cluster snapshot restore")
+		return Found{}, workload.Errorf(workload.NotFound, "%s contains no Raft log", dir).
+			Hint("set --data-dir to the directory of a stopped server; if all disks are lost, restore a backup: sluice cluster snapshot restore")
 	}
 	if err != nil {
 		return Found{}, err
 	}
 	if InUse(dir) {
-		return Found{}, workload.Errorf(workload.Conflict, "a server runs on %s", dir).Hint("stop it first: systemctl stop sluice-server")
+		return Found{}, workload.Errorf(workload.Conflict, "a server is still running on %s", dir).Hint("stop it first: systemctl stop sluice-server")
 	}
 	damaged := func(err error) error {
-		return workload.Errorf(workload.Invalid, "the log in %s is damaged: %w", dir, err).Hint("take the disk of another server, or restore a backup: sluice cluster snapshot restore")
+		return workload.Errorf(workload.Invalid, "the log in %s is damaged: %w", dir, err).Hint("use the data directory of another server, or restore a backup: sluice cluster snapshot restore")
 	}
 	quiet := &hclogger{log: slog.New(slog.DiscardHandler)}
 	log, err := openDisk(filepath.Join(dir, "log"), segmentSize, quiet)

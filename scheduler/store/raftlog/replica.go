@@ -255,7 +255,7 @@ func (r *Replica) fail(err error) {
 	case <-r.ready: // r.raft is set
 	}
 	err = workload.Errorf(workload.Internal, "server %s: %w", r.conf.ID, err).
-		Hint("this server stops, so that another leads; look at the disk under %s, then start it again", r.conf.Dir)
+		Hint("this server stops, so that another can become leader; check the disk under %s, then start it again", r.conf.Dir)
 	r.leave(err)
 }
 

@@ -296,7 +296,7 @@ func TestServerInNoGroupSaysSo(t *testing.T) {
 		g := newVirtualGroup(t)
 		m := g.start("s1", func(c *Config) { c.LeaderWait = 10 * time.Millisecond })
 		_, _, err := m.Propose(t.Context(), command(0))
-		if workload.KindOf(err) != workload.Unavailable || !strings.Contains(err.Error(), "in no group yet") {
+		if workload.KindOf(err) != workload.Unavailable || !strings.Contains(err.Error(), "has not joined a cluster") {
 			t.Errorf("said %v", err)
 		}
 		if _, _, err := m.Apply(t.Context(), command(0)); workload.KindOf(err) != workload.NotLeader {

@@ -79,7 +79,7 @@ func (r *Replica) noRoom() error {
 func (r *Replica) errLow() error {
 	room := r.keeper.room.Load()
 	return workload.Errorf(workload.Unavailable, "server %s takes no commands: its disk has %d MiB left, less than the %d MiB it keeps free", r.conf.ID, room.Free>>20, room.floor()>>20).
-		Hint("free space below %s; the server resumes when %d MiB are free", r.conf.Dir, 2*room.floor()>>20)
+		Hint("free up space under %s; the server resumes when %d MiB are free", r.conf.Dir, 2*room.floor()>>20)
 }
 
 // passive is how much slower a server with little room is to seek election.
@@ -98,7 +98,7 @@ func (r *Replica) keepRoom() {
 		case <-tick.C:
 		}
 		if err := r.dropCutFiles(); err != nil {
-			r.conf.Logger.Warn("old files of the log were not dropped", "err", err)
+			r.conf.Logger.Warn("cannot delete old Raft log files", "err", err)
 		}
 		turned := r.keeper.look()
 		low := r.keeper.low.Load()
@@ -113,7 +113,7 @@ func (r *Replica) keepRoom() {
 			rc := r.raft.ReloadableConfig()
 			rc.HeartbeatTimeout, rc.ElectionTimeout = slower*r.conf.Timers.Heartbeat, slower*r.conf.Timers.Election
 			if err := r.raft.ReloadConfig(rc); err != nil {
-				r.conf.Logger.Warn("the pace of elections was not changed", "err", err)
+				r.conf.Logger.Warn("cannot change the election timeout", "err", err)
 			}
 		}
 		if low && r.raft.State() == raft.Leader && r.voters() > 1 {

@@ -24,10 +24,10 @@ type Seed struct {
 // directory that holds a log or a snapshot.
 func Plant(dir string, s Seed) error {
 	if !workload.ValidName(s.ID) || s.Address == "" || s.Index == 0 || s.Term == 0 {
-		return workload.Errorf(workload.Invalid, "a group is planted with a server's id and address, an index and a term, not with %q at %q, %d and %d", s.ID, s.Address, s.Index, s.Term)
+		return workload.Errorf(workload.Invalid, "seeding a Raft log requires a server id, address, index and term; got %q at %q, %d and %d", s.ID, s.Address, s.Index, s.Term)
 	}
 	if HasState(dir) {
-		return workload.Errorf(workload.Conflict, "%s holds the log of a server", dir).Hint("choose an empty directory")
+		return workload.Errorf(workload.Conflict, "%s already contains a Raft log", dir).Hint("choose an empty directory")
 	}
 	life, err := claim(dir, s.ID)
 	if err != nil {

@@ -56,7 +56,7 @@ func Parse(v *state.View, file, document string, remove []string) (Change, error
 			return c, err
 		}
 		if d, _ := v.Policy.Lookup(key); d.ImpliedBy != "" {
-			return c, workload.Errorf(workload.Invalid, "%s is not a stored document: Prices/%s generates it", key, d.ImpliedBy).Hint("take its coin out of that document")
+			return c, workload.Errorf(workload.Invalid, "%s is not a stored document: Prices/%s generates it", key, d.ImpliedBy).Hint("remove the coin from that Prices document")
 		}
 		if _, ok := v.Policy.Get(key); !ok {
 			return c, workload.Errorf(workload.NotFound, "there is no policy document %s", key).Hint("sluice policy get")

@@ -26,6 +26,6 @@ func (c Change) CheckCurrency(v *state.View, accounts part.Accounts) error {
 	if !counted {
 		return nil
 	}
-	return workload.Errorf(workload.Invalid, "Cluster/%s: currency: cannot become %s, as the books and bids of this cluster are in %s", config.ClusterName, other, ours).
+	return workload.Errorf(workload.Invalid, "Cluster/%s: currency: cannot be changed to %s, because the books and bids of this cluster are in %s", config.ClusterName, other, ours).
 		Hint("keep %s and let feeds in %s name an exchange rate in fx; a cluster that accounts in %s has to be a new cluster", ours, other, other)
 }

@@ -17,7 +17,7 @@ func Prune(v *state.View, file, document string, remove []string) ([]string, err
 		return nil, err
 	}
 	if len(docs) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "prune: without a document it would remove the whole policy").Hint("send all documents that should stay")
+		return nil, workload.Errorf(workload.Invalid, "prune: no documents given, so pruning would remove the whole policy").Hint("send all documents that should stay")
 	}
 	named := map[config.Key]bool{}
 	for _, d := range docs {

@@ -113,7 +113,7 @@ func (s Store) Enact(ctx context.Context, p state.Proposal, approver string) (re
 			return 0, workload.Errorf(workload.KindOf(err), "change %d is approved, and not in force: %w", p.ID, err).Hint("approve it again once that is fixed")
 		}
 		if _, _, logErr := part.Commit(ctx, s.Cluster, state.Command{Request: part.RequestID(ctx, "", "stored"), Judged: &state.ProposalDecided{ID: p.ID, Stored: true}}); logErr != nil {
-			s.Logger.Warn("a change that is in force is still listed as waiting", "change", p.ID, "err", logErr)
+			s.Logger.Warn("an applied policy change is still listed as pending", "change", p.ID, "err", logErr)
 		}
 		return revision, err
 	}

@@ -73,8 +73,8 @@ type Removal struct {
 // tenant, as a pool decides where money goes.
 func RemoveTenant(v *state.View, tenant workload.TenantName) (Removal, error) {
 	if tenant == defaultTenant {
-		return Removal{}, workload.Errorf(workload.Invalid, "tenant %s takes every job that names no other, and cannot be removed", tenant).
-			Hint("sluice policy delete Tenant/%s lifts its limits", tenant)
+		return Removal{}, workload.Errorf(workload.Invalid, "tenant %s is the default tenant and cannot be removed", tenant).
+			Hint("to remove its limits, run sluice policy delete Tenant/%s", tenant)
 	}
 	r := Removal{People: peopleOf(v, tenant)}
 	var edited []string

@@ -65,7 +65,7 @@ func (in *Intake) NoteLeftOut(offered []state.TakenOrder, byHand map[string]bool
 	for _, w := range offered {
 		if o, known := v.Order(w.Name); byHand[w.Name] && known && o.Index < index {
 			in.leftOut[w.Name] = o.Index
-			in.logger.Warn("an edit by hand in the policy store is left out", "order", w.Name)
+			in.logger.Warn("ignoring a manual edit in the policy store", "order", w.Name)
 		}
 	}
 }

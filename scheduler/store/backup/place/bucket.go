@@ -67,7 +67,7 @@ func (s *store) do(ctx context.Context, method, address string, body *content) (
 	}
 	req, err := http.NewRequestWithContext(ctx, method, address, nil)
 	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "%s: its address cannot be used", s)
+		return nil, workload.Errorf(workload.Invalid, "%s: invalid bucket URL", s)
 	}
 	payload := emptySHA256
 	if body != nil {
@@ -140,7 +140,7 @@ func (s *store) List(ctx context.Context, prefix string) ([]string, error) {
 		}
 		err = xml.NewDecoder(io.LimitReader(res.Body, 16<<20)).Decode(&page)
 		if err = errors.Join(err, res.Body.Close()); err != nil {
-			return nil, workload.Errorf(workload.Unavailable, "%s does not answer as S3 does: %w", s, err)
+			return nil, workload.Errorf(workload.Unavailable, "%s returned an invalid S3 response: %w", s, err)
 		}
 		for _, c := range page.Contents {
 			if name, ours := strings.CutPrefix(c.Key, s.prefix); ours && !strings.Contains(name, "/") {
@@ -166,7 +166,7 @@ func (s *store) Put(ctx context.Context, name, file string) error {
 		return err
 	}
 	if size > maxPutSize {
-		return workload.Errorf(workload.Invalid, "the backup has %d bytes, and S3 takes %d in one piece", size, int64(maxPutSize)).Hint("keep backups in a folder")
+		return workload.Errorf(workload.Invalid, "the backup has %d bytes; the limit for a single S3 upload is %d", size, int64(maxPutSize)).Hint("keep backups in a folder")
 	}
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return err

@@ -24,10 +24,10 @@ func (f folder) path(name string) string { return filepath.Join(string(f), name)
 func (f folder) explainError(err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return workload.Errorf(workload.NotFound, "there is no folder %s for backups", f).Hint("mount or make it, and give it to the server's account")
+		return workload.Errorf(workload.NotFound, "backup directory %s not found", f).Hint("mount or create the directory, and make the server's user its owner")
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		return workload.Errorf(workload.Denied, "the server may not use the folder %s: %w", f, err).
-			Hint("give it to the server's account; the packaged unit also needs ReadWritePaths=%s: systemctl edit sluice-server", f)
+			Hint("make the server's user its owner; the packaged unit also needs ReadWritePaths=%s: systemctl edit sluice-server", f)
 	}
 	return err
 }

@@ -75,7 +75,7 @@ func (a Access) current() (Access, error) {
 		}
 	}
 	if a.Key == "" || a.Secret == "" {
-		return a, workload.Errorf(workload.Invalid, "%s has no key in its profile [%s]", a.File, profile).Hint("AWS_PROFILE names another")
+		return a, workload.Errorf(workload.Invalid, "%s has no access key in profile [%s]", a.File, profile).Hint("select another profile with AWS_PROFILE")
 	}
 	return a, nil
 }
@@ -86,7 +86,7 @@ func Open(address string, access Access) (Place, error) {
 	rest, isBucket := strings.CutPrefix(address, "s3:")
 	if !isBucket {
 		if !filepath.IsAbs(address) {
-			return nil, workload.Errorf(workload.Invalid, "%.200q is no place for backups", address).
+			return nil, workload.Errorf(workload.Invalid, "invalid backup location %.200q", address).
 				Hint("give a folder, such as /backup/sluice, or a bucket: s3:https://HOST/BUCKET/PREFIX, or s3://BUCKET/PREFIX at Amazon")
 		}
 		return folder(filepath.Clean(address)), nil
@@ -112,7 +112,7 @@ func Open(address string, access Access) (Place, error) {
 		return nil, bad("the name of the bucket is missing")
 	}
 	if (access.Key == "") != (access.Secret == "") || access.Key+access.File == "" {
-		return nil, workload.Errorf(workload.Invalid, "the bucket %s needs a key", bucket).Hint("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, or AWS_SHARED_CREDENTIALS_FILE")
+		return nil, workload.Errorf(workload.Invalid, "the bucket %s needs an access key", bucket).Hint("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, or AWS_SHARED_CREDENTIALS_FILE")
 	}
 	if prefix != "" {
 		prefix += "/"

@@ -204,8 +204,8 @@ func TestPlaces(t *testing.T) {
 	refused("s3:http://store.example/b", access, "in the clear")
 	refused("s3:https://key:secret@store.example/b", access, "no address")
 	refused("s3://b/x", Access{Key: "key", Secret: "secret", Region: ""}, "AWS_REGION")
-	refused("backups", access, "no place")
-	refused(filepath.Join(dir, "not", "mounted"), access, "mount or make it")
+	refused("backups", access, "invalid backup location")
+	refused(filepath.Join(dir, "not", "mounted"), access, "mount or create")
 	if _, err := os.Stat(filepath.Join(dir, "not")); !errors.Is(err, fs.ErrNotExist) {
 		t.Error("a folder was made where a mount may be missing")
 	}
@@ -222,7 +222,7 @@ func TestTemporaryKeys(t *testing.T) {
 	}
 	for _, c := range []struct{ text, fails string }{
 		{"[backups]\naws_access_key_id=old\naws_secret_access_key=s1\naws_session_token=t1\n", "ExpiredToken"},
-		{"[default]\naws_access_key_id=new\naws_secret_access_key=s/2\n", "no key in its profile [backups]"},
+		{"[default]\naws_access_key_id=new\naws_secret_access_key=s/2\n", "no access key in profile [backups]"},
 		{"\ufeff[backups]\r\n# renewed\r\naws_access_key_id = new\r\naws_secret_access_key = s/2\r\naws_session_token = t2==\r\n[other]\r\naws_access_key_id = x", ""},
 	} {
 		if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {

@@ -156,7 +156,7 @@ func (p *fileReader) checkNotWithdrawals() error {
 	if hint == "" || len(p.opts.Income) > 0 {
 		return nil
 	}
-	return workload.Errorf(workload.Invalid, "%s: did these coins leave an account? By %s it is a list of withdrawals", p.HeaderLocation(), hint).
+	return workload.Errorf(workload.Invalid, "%s: the file looks like a list of withdrawals, judging by %s", p.HeaderLocation(), hint).
 		Hint("an exchange's withdrawals are not mining revenue: import its deposits; if they are a pool's payouts, give --income all")
 }
 
@@ -189,11 +189,11 @@ func (p *fileReader) classify(i int, amount *big.Rat) (kind rowKind, reason stri
 	case stablecoinCodes.MatchString(coin) && !p.hasMiningLabels && !strings.EqualFold(coin, p.opts.Coin):
 		return rowOther, coin + ", which nobody mines", nil
 	case unknownStatus >= 0:
-		return rowOther, "", workload.Errorf(workload.Invalid, "%s: %s is %q: did it arrive?", p.RowLocation(i), p.Columns[unknownStatus], strings.TrimSpace(row[unknownStatus])).
-			Hint("pick the rows that did: --where %s", tabular.ShellQuote(p.Columns[unknownStatus]+"=VALUE"))
+		return rowOther, "", workload.Errorf(workload.Invalid, "%s: %s is %q: cannot tell whether the payment completed", p.RowLocation(i), p.Columns[unknownStatus], strings.TrimSpace(row[unknownStatus])).
+			Hint("select the completed rows: --where %s", tabular.ShellQuote(p.Columns[unknownStatus]+"=VALUE"))
 	case unknownLabel >= 0:
 		word := strings.TrimSpace(row[unknownLabel])
-		return rowOther, "", workload.Errorf(workload.Invalid, "%s: %s is %q: are these mined coins?", p.RowLocation(i), p.Columns[unknownLabel], word).
+		return rowOther, "", workload.Errorf(workload.Invalid, "%s: %s is %q: cannot tell whether this is mining revenue", p.RowLocation(i), p.Columns[unknownLabel], word).
 			Hint("give --income %[1]s or --no-income %[1]s", tabular.ShellQuote(word))
 	}
 	return rowIncome, "", nil

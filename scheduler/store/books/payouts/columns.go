@@ -50,7 +50,7 @@ func (p *fileReader) findColumns() error {
 	}
 	p.timeColumn = r.Time
 	if p.timeColumn < 0 {
-		return workload.Errorf(workload.Invalid, "%s: no column has times", p.HeaderLocation())
+		return workload.Errorf(workload.Invalid, "%s: no date or time column found", p.HeaderLocation())
 	}
 	p.JoinTimeOfDay(r.Time)
 	if err := p.resolveYearFirst(); err != nil {
@@ -127,7 +127,7 @@ func (p *fileReader) resolveYearFirst() error {
 	if p.opts.Dates == "year-first" {
 		p.opts.Dates = ""
 	} else if text := tabular.Cell(p.Rows[0], p.timeColumn); twoDigitDate.MatchString(text) && p.opts.Dates == "" {
-		return workload.Errorf(workload.Invalid, "%s: %q may begin with its year", p.RowLocation(0), text).Hint("--dates year-first, day-first or month-first")
+		return workload.Errorf(workload.Invalid, "%s: date %q is ambiguous: the year may come first", p.RowLocation(0), text).Hint("--dates year-first, day-first or month-first")
 	}
 	return nil
 }
@@ -185,9 +185,9 @@ func (p *fileReader) findAmountColumn(r tabular.Roles) error {
 	case len(found) == 0 && len(p.NumberColumns(r)) == 0:
 		return workload.Errorf(workload.Invalid, "%s: no column has a readable amount", p.RowLocation(0)).Hint("write the amount as a number, such as 0.005")
 	case len(found) == 0:
-		return workload.Errorf(workload.Invalid, "%s: which column has the coins that came in? None is called amount, value or the like", p.HeaderLocation()).Hint("name the column with --amount COLUMN; the file has %s", tabular.JoinNames(p.ColumnNames(p.NumberColumns(r))))
+		return workload.Errorf(workload.Invalid, "%s: no amount column found: none is named amount, value or similar", p.HeaderLocation()).Hint("name the column with --amount COLUMN; the file has %s", tabular.JoinNames(p.ColumnNames(p.NumberColumns(r))))
 	default:
-		return workload.Errorf(workload.Invalid, "%s: several columns may be the coins that came in", p.HeaderLocation()).Hint("--amount COLUMN; it is one of %s", tabular.JoinNames(p.ColumnNames(found)))
+		return workload.Errorf(workload.Invalid, "%s: several columns could be the amount received", p.HeaderLocation()).Hint("set --amount to one of %s", tabular.JoinNames(p.ColumnNames(found)))
 	}
 	return p.setAmountColumn(found[0], unit)
 }

@@ -37,7 +37,7 @@ func (in *importer) checkPlausibleAmount(p ledger.Payment, largestBooked int64) 
 		return nil
 	}
 	return workload.Errorf(workload.Invalid, "%s: %s is %s", in.File, describePayment(p), reason).
-		Hint("name the unit if these are parts of a coin, as in --amount 'Value (sats)'; give --large if the amount is true")
+		Hint("name the unit if these are subunits of a coin, as in --amount 'Value (sats)'; give --large if the amount is correct")
 }
 
 func describePayment(p ledger.Payment) string {

@@ -144,7 +144,7 @@ func (in *importer) readPayments() ([]ledger.Payment, []string, error) {
 		return nil, nil, err
 	}
 	if n := countReceipts(payments); n > MaxPayments {
-		return nil, nil, workload.Errorf(workload.Invalid, "%s has %d payments, and one import takes %d", in.File, n, MaxPayments).Hint("export fewer months at once")
+		return nil, nil, workload.Errorf(workload.Invalid, "%s has %d payments; the limit per import is %d", in.File, n, MaxPayments).Hint("export fewer months at once")
 	}
 	if in.Entity, err = in.legalEntity(); err != nil {
 		return nil, nil, err
@@ -206,7 +206,7 @@ func (in *importer) assignOwner(p *ledger.Payment) error {
 	case len(pools) == 1:
 		p.Pool = workload.PoolName(pools[0])
 	case len(pools) > 1 && in.Wallet == "":
-		return workload.Errorf(workload.Invalid, "which pool paid these %s?", p.Coin).Hint("--pool NAME, of %s; or --wallet NAME where a wallet exported them", strings.Join(pools, ", "))
+		return workload.Errorf(workload.Invalid, "cannot tell which pool paid these %s", p.Coin).Hint("set --pool to one of %s, or give --wallet NAME for a wallet's export", strings.Join(pools, ", "))
 	}
 	if pool := in.policy.Pool(p.Pool); pool != nil && p.Address == "" && p.Wallet == "" && p.Kind == ledger.Paid {
 		p.Wallet = pool.Wallet

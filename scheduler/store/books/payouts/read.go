@@ -97,7 +97,7 @@ func readTable(name string, data []byte, encoding string, selection *tabular.Opt
 		}
 	default:
 		if t, err = tabular.ReadCSV(name, in.Body); err == nil && slices.ContainsFunc(t.Columns, endsInTime) {
-			err = workload.Errorf(workload.Invalid, "%s:%d: no time and amount can be read there", name, t.Lines[0]-1).Hint("leave the line out, or add the missing value")
+			err = workload.Errorf(workload.Invalid, "%s:%d: cannot read a time and an amount from this line", name, t.Lines[0]-1).Hint("leave the line out, or add the missing value")
 		}
 	}
 	if err == nil && t.Headerless {

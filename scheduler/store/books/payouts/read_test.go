@@ -40,7 +40,7 @@ func TestPaymentsAsPoolsExportThem(t *testing.T) {
 	}{
 		"F2Pool": {"Date,Amount,Address,Status,TXID\n2026-11-06,0.03242367,bc1qa,Paid,tx5\n2026-11-05,0.04826048,bc1qa,Unpaid,\n2026-11-04,0.03692581,bc1qa,Paid,tx3\n", ReadOptions{Coin: "BTC"},
 			"2026-11-04T00:00 BTC 36925810 paid  tx3\n2026-11-06T00:00 BTC 32423670 paid  tx5"},
-		"F2Pool without a coin": {"Date,Amount,Address,Status,TXID\n2026-11-06,0.03242367,bc1qa,Paid,tx5\n", ReadOptions{}, "asks: export.csv:2: of which coin?\n--coin BTC, or --pool with the pool's name in the policy"},
+		"F2Pool without a coin": {"Date,Amount,Address,Status,TXID\n2026-11-06,0.03242367,bc1qa,Paid,tx5\n", ReadOptions{}, "asks: export.csv:2: cannot determine the coin\ngive --coin, such as --coin BTC, or --pool with the pool's name in the policy"},
 		"NiceHash": {"\"Date time\",\"Local date time\",\"Purpose\",\"Amount (BTC)\",\"Exchange rate\",\"Amount (USD)\"\n" +
 			"\"2026-11-05 08:05:18 GMT\",\"2026-11-05 09:05:18 CET\",\"Hashpower mining\",0.00001393,45421.21,0.63\n" +
 			"\"2026-11-05 08:05:18 GMT\",\"2026-11-05 09:05:18 CET\",\"Hashpower mining fee\",-0.00000028,45421.21,-0.01\n" +
@@ -64,7 +64,7 @@ func TestPaymentsAsPoolsExportThem(t *testing.T) {
 			"2026-11-01T10:00 KAS 1234500000000 paid main ff"},
 		"a spreadsheet": {"Datum;Betrag (BTC);Arbeiter\n01.11.2026 10:00;0,0125;a\n02.11.2026 10:00;0,0130;a\n", ReadOptions{Zone: "UTC"}, "2026-11-01T10:00 BTC 12500000 credited\n2026-11-02T10:00 BTC 13000000 credited"},
 		"several amounts": {"date,gross profit,final profit\n2026-11-01,2,1\n", ReadOptions{Coin: "BTC", Zone: "UTC"},
-			"asks: export.csv:1: several columns may be the coins that came in\n--amount COLUMN; it is one of gross profit, final profit"},
+			"asks: export.csv:1: several columns could be the amount received\nset --amount to one of gross profit, final profit"},
 		"AntPool, what was earned": {`{"code":0,"data":{"page":1,"rows":[{"timestamp":"2026-11-02 00:00:00","hashrate":"1.2 PH/s","hashrate_unit":1200000000000000,"ppsAmount":0,"pplnsAmount":0,"soloAmount":0,"ppappsAmount":0,"ppapplnsAmount":0,"fppsBlockAmount":"0.0005","fppsFeeAmount":"0.00001"}]}}`, ReadOptions{Coin: "BTC", Zone: "UTC"},
 			"2026-11-02T00:00 BTC 510000 credited"},
 		"AntPool, what was paid": {`{"code":0,"data":{"rows":[{"timestamp":"2026-11-02 00:00:00","walletAddress":"bc1qa","txId":"ab","amount":"0.01"}]}}`, ReadOptions{Coin: "BTC", Zone: "UTC"},
@@ -87,7 +87,7 @@ func TestPaymentsAsPoolsExportThem(t *testing.T) {
 		"a payment without an amount":     {"Date,Amount,Address,Status,TXID\n2026-11-06,0.1,a,Paid,x\n2026-11-05,n/a,a,Paid,y\n", ReadOptions{Coin: "BTC"}, "asks: export.csv:3: has no amount in \"Amount\"\n"},
 		"a sum that a spreadsheet lost":   {"Date,Amount,Address,Status,TXID\n2026-11-06,#DIV/0!,a,Paid,x\n2026-11-05,1,a,Paid,y\n", ReadOptions{Coin: "BTC"}, "asks: export.csv:2: has no amount in \"Amount\"\n"},
 		"a first row that cannot be read": {"Date,Amount,Address,Status,TXID\n2026-11-06,inf,bc1qa,Paid,tx6\n2026-11-05,1,bc1qa,Paid,tx5\n", ReadOptions{Coin: "BTC"}, "asks: export.csv:2: \"inf\" is not a number: leave the field empty where there is none\n"},
-		"an unknown state":                {"date,amount,status\n2026-11-01Z,2,frozen\n", ReadOptions{Coin: "BTC", Zone: "UTC"}, "asks: export.csv:2: status is \"frozen\": did it arrive?\npick the rows that did: --where status=VALUE"},
+		"an unknown state":                {"date,amount,status\n2026-11-01Z,2,frozen\n", ReadOptions{Coin: "BTC", Zone: "UTC"}, "asks: export.csv:2: status is \"frozen\": cannot tell whether the payment completed\nselect the completed rows: --where status=VALUE"},
 	} {
 		if got := describeFile(t, c.text, c.ask); got != c.want {
 			t.Errorf("%s:\n%s\nwant\n%s", name, got, c.want)
@@ -130,12 +130,12 @@ func TestPaymentsAsWalletsExportThem(t *testing.T) {
 		want string
 	}{
 		"Sparrow, in satoshis": {"Date (UTC),Label,Value,Balance,Fee,Txid\n2026-11-03 12:33:02,pool,200000,200000,,d948cb\n2026-11-05 12:33:02,rent,-15612,191418,231,7718a5\n", ReadOptions{Coin: "BTC"},
-			"asks: export.csv:1: \"Value\" has whole numbers alone: are they coins, or parts of them?\n--amount 'Value (sats)' for satoshis, 'Value (0.000000001)' for other parts, or 'Value (coins)'"},
+			"asks: export.csv:1: \"Value\" has only whole numbers: cannot tell whether they are coins or subunits\n--amount 'Value (sats)' for satoshis, 'Value (0.000000001)' for other subunits, or 'Value (coins)'"},
 		"Sparrow, in satoshis that are told": {"Date (UTC),Label,Value,Balance,Fee,Txid\n2026-11-03 12:33:02,pool,200000,200000,,d948cb\n2026-11-05 12:33:02,rent,-15612,191418,231,7718a5\n", ReadOptions{Coin: "BTC", Amount: "Value (sats)"}, one},
 		"Sparrow, in bitcoins":               {"Date (UTC),Label,Value,Balance,Fee,Txid\n2026-11-03 12:33:02,pool,0.002,0.002,,d948cb\n", ReadOptions{Coin: "BTC"}, one},
 		"2Miners, in billionths":             {`{"payments":[{"amount":52345678901,"timestamp":1793709182,"tx":"d948cb"}]}`, ReadOptions{Coin: "ETC", Amount: "amount (0.000000001)"}, "2026-11-03T12:33 ETC 52345678901 paid  d948cb"},
 		"whole coins":                        {"date,amount,txid\n2026-11-03 12:33,1500,d948cb\n", ReadOptions{Coin: "KAS", Zone: "UTC", Amount: "amount (coins)"}, "2026-11-03T12:33 KAS 1500000000000 paid  d948cb"},
-		"no part":                            {"date,amount,txid\n2026-11-03 12:33,1500,d948cb\n", ReadOptions{Coin: "KAS", Zone: "UTC", Amount: "amount (0)"}, "asks: (0) is no part of a coin\nwrite 0.00000001 where a coin has 100 million of them"},
+		"no part":                            {"date,amount,txid\n2026-11-03 12:33,1500,d948cb\n", ReadOptions{Coin: "KAS", Zone: "UTC", Amount: "amount (0)"}, "asks: (0) is not a valid fraction of a coin\nwrite 0.00000001 if a coin has 100 million subunits"},
 		"Trezor Suite": {"Timestamp;Date;Time;Type;Transaction ID;Fee;Fee unit;Address;Label;Amount;Amount unit;Fiat (USD);Other\n" +
 			"1793709182;11/3/2026;1:33:02 PM GMT+1;RECV;d948cb;;;bc1qa;;0.002;BTC;186.60;\n1793881982;11/5/2026;1:33:02 PM GMT+1;SENT;7718a5;0.00000231;BTC;bc1qb;;0.0015;BTC;139.95;\n", ReadOptions{}, one},
 		"Exodus": {"TXID,TXURL,DATE,TYPE,FROMPORTFOLIO,TOPORTFOLIO,COINAMOUNT,FEE,BALANCE,EXCHANGE,PERSONALNOTE\n" +
@@ -151,7 +151,7 @@ func TestPaymentsAsWalletsExportThem(t *testing.T) {
 		"copied from a page": {"Time Sent;Transaction Hash;Amount;Mixin\n3.11.2026, 12:33:02;d948cb;1 523,48 KAS;0\n15.11.2026, 12:33:02;d948cc;1 498,01 KAS;0\n", ReadOptions{Zone: "UTC"},
 			"2026-11-03T12:33 KAS 1523480000000 paid  d948cb\n2026-11-15T12:33 KAS 1498010000000 paid  d948cc"},
 		"a comma that may be either": {"Date,Amount,Currency,TxID\n2026-11-03 12:33,\"1,523\",KAS,d948cb\n", ReadOptions{Zone: "UTC", Amount: "Amount (coins)"},
-			"asks: export.csv:1: \"1,523\" can be read in two ways\nwrite the numbers with a decimal point, and without marks of thousands"},
+			"asks: export.csv:1: the number \"1,523\" is ambiguous\nwrite the numbers with a decimal point, and without thousands separators"},
 	} {
 		if got := describeFile(t, c.text, c.ask); got != c.want {
 			t.Errorf("%s:\n%s\nwant\n%s", name, got, c.want)

@@ -29,7 +29,7 @@ type row struct {
 func (p *fileReader) readPayments() ([]ledger.Payment, error) {
 	format, ambiguous := tabular.DetectNumberFormat(p.Sample(p.amountColumn))
 	if ambiguous != "" && !p.HasDecimalPoint(ambiguous) {
-		return nil, workload.Errorf(workload.Invalid, "%s: %q can be read in two ways", p.HeaderLocation(), ambiguous).Hint("write the numbers with a decimal point, and without marks of thousands")
+		return nil, workload.Errorf(workload.Invalid, "%s: the number %q is ambiguous", p.HeaderLocation(), ambiguous).Hint("write the numbers with a decimal point, and without thousands separators")
 	}
 	p.format = format
 	p.DropFooter(tabular.Roles{Time: p.timeColumn, Value: p.amountColumn})
@@ -127,7 +127,7 @@ func (p *fileReader) noteSkipped(rows []*row) error {
 	}
 	if !slices.ContainsFunc(rows, func(r *row) bool { return r.kind != "" }) {
 		return workload.Errorf(workload.Invalid, "%s: no row records received mining revenue; found %s", p.HeaderLocation(), formatCounts(reasons)).
-			Hint("--income WORD takes the rows with that word; --amount names the column of the amounts")
+			Hint("select rows with --income WORD, or name the amount column with --amount")
 	}
 	if skipped > 0 {
 		p.AddNote("%d of %d rows are left out of the income: %s", skipped, len(p.Rows), formatCounts(reasons))

@@ -59,7 +59,7 @@ func (p *fileReader) setAmountColumn(column int, unit string) error {
 	if unit != "" {
 		if part, ok := new(big.Rat).SetString(strings.Trim(unit, "() ")); ok { // The unit is a fraction, such as 0.00000001.
 			if part.Sign() <= 0 || !part.Num().IsInt64() || part.Num().Int64() != 1 || !part.Denom().IsInt64() {
-				return workload.Errorf(workload.Invalid, "%s is no part of a coin", unit).Hint("write 0.00000001 where a coin has 100 million of them")
+				return workload.Errorf(workload.Invalid, "%s is not a valid fraction of a coin", unit).Hint("write 0.00000001 if a coin has 100 million subunits")
 			}
 			p.unitsPerCoin = part.Denom().Int64()
 		}
@@ -67,8 +67,8 @@ func (p *fileReader) setAmountColumn(column int, unit string) error {
 	}
 	if p.headerCoin == "" && p.unitsPerCoin == 1 && p.payer.source.Name == "" && p.looksLikeSubunits(column) {
 		name := p.Columns[column]
-		return workload.Errorf(workload.Invalid, "%s: %q has whole numbers alone: are they coins, or parts of them?", p.HeaderLocation(), name).
-			Hint("--amount %s for satoshis, %s for other parts, or %s", tabular.ShellQuote(name+" (sats)"), tabular.ShellQuote(name+" (0.000000001)"), tabular.ShellQuote(name+" (coins)"))
+		return workload.Errorf(workload.Invalid, "%s: %q has only whole numbers: cannot tell whether they are coins or subunits", p.HeaderLocation(), name).
+			Hint("--amount %s for satoshis, %s for other subunits, or %s", tabular.ShellQuote(name+" (sats)"), tabular.ShellQuote(name+" (0.000000001)"), tabular.ShellQuote(name+" (coins)"))
 	}
 	return nil
 }
@@ -133,14 +133,14 @@ func (p *fileReader) coinOf(i int) (workload.CoinName, error) {
 		return "", workload.Errorf(workload.Invalid, "%s: expected the short name of a coin, such as BTC, and found %q", p.RowLocation(i), coin).Hint("correct the line, or pick rows with --where")
 	}
 	if written := p.rawCoinName(i); p.headerCoin != "" && tabular.Cell(p.Rows[i], p.coinColumn) == "" && !strings.EqualFold(written, p.headerCoin) {
-		return "", workload.Errorf(workload.Invalid, "%s: %q is not in %s, as its column says", p.RowLocation(i), tabular.Cell(p.Rows[i], p.amountColumn), p.headerCoin).Hint("correct the line")
+		return "", workload.Errorf(workload.Invalid, "%s: %q is not in %s, the coin in its column header", p.RowLocation(i), tabular.Cell(p.Rows[i], p.amountColumn), p.headerCoin).Hint("correct the line")
 	}
 	if p.opts.Coin != "" && coin != "" && !strings.EqualFold(coin, p.opts.Coin) {
-		return "", workload.Errorf(workload.Invalid, "%s is of %s, not of %s", p.RowLocation(i), coin, p.opts.Coin).Hint("omit --coin, or pick rows with --where")
+		return "", workload.Errorf(workload.Invalid, "%s has coin %s, expected %s", p.RowLocation(i), coin, p.opts.Coin).Hint("omit --coin, or pick rows with --where")
 	}
 	coin = strings.ToUpper(cmp.Or(coin, p.opts.Coin))
 	if coin == "" {
-		return "", workload.Errorf(workload.Invalid, "%s: of which coin?", p.RowLocation(i)).Hint("--coin BTC, or --pool with the pool's name in the policy")
+		return "", workload.Errorf(workload.Invalid, "%s: cannot determine the coin", p.RowLocation(i)).Hint("give --coin, such as --coin BTC, or --pool with the pool's name in the policy")
 	}
 	return workload.CoinName(coin), nil
 }

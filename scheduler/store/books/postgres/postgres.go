@@ -62,7 +62,7 @@ const stepTimeout = time.Minute
 func New(c Config) (*Copier, error) {
 	conf, err := pgx.ParseConfig(c.Address)
 	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "--postgres: %w", err).Hint("such as postgres://sluice@db.example/finance?sslmode=verify-full")
+		return nil, workload.Errorf(workload.Invalid, "--postgres: %w", err).Hint("use a URL such as postgres://sluice@db.example/finance?sslmode=verify-full")
 	}
 	conf.Password = cmp.Or(c.Password, conf.Password)
 	conf.ConnectTimeout = cmp.Or(conf.ConnectTimeout, 10*time.Second)
@@ -164,7 +164,7 @@ func (c *Copier) prepare(ctx context.Context, tx pgx.Tx) error {
 		return err
 	}
 	if is != version || of != c.cluster {
-		return workload.Errorf(workload.Conflict, "the schema sluice there has the books of cluster %s in version %d, not those of %s in version %d", of, is, c.cluster, version).
+		return workload.Errorf(workload.Conflict, "the database schema sluice has the books of cluster %s in version %d, not those of %s in version %d", of, is, c.cluster, version).
 			Hint("name another database, or drop the schema: the server creates it again")
 	}
 	if !keyed {
@@ -271,11 +271,11 @@ func explainError(err error) error {
 	case errors.As(err, &told) && strings.HasPrefix(told.Code, "28"):
 		return workload.Errorf(workload.Denied, "PostgreSQL: %s", told.Message).Hint("check the user of --postgres, and SLUICE_POSTGRES_PASSWORD")
 	case errors.As(err, &told) && told.Code == "42501":
-		return workload.Errorf(workload.Denied, "PostgreSQL: %s", told.Message).Hint("as its owner: CREATE SCHEMA sluice AUTHORIZATION the user of --postgres")
+		return workload.Errorf(workload.Denied, "PostgreSQL: %s", told.Message).Hint("as the database owner, run CREATE SCHEMA sluice AUTHORIZATION USER, with the user of --postgres")
 	case errors.As(err, &told):
 		return workload.Errorf(workload.Internal, "PostgreSQL: %s (%s)", told.Message, told.Code).Hint("see the log of the database")
 	}
-	return workload.Errorf(workload.Unavailable, "PostgreSQL: %w", err).Hint("check that it runs and is reachable; copying then resumes")
+	return workload.Errorf(workload.Unavailable, "PostgreSQL: %w", err).Hint("check that PostgreSQL is running and reachable; copying then resumes")
 }
 
 // copies are the tables with the rows of a day.
