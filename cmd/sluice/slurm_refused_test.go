@@ -19,7 +19,7 @@ func TestSbatchSaysWhatIsWrong(t *testing.T) {
 	for args, want := range map[string]string{
 		"-n":                     "--ntasks: needs a value",
 		"--wrap":                 "--wrap: needs a value",
-		"--nonsense":             "--nonsense: is not an option",
+		"--nonsense":             "--nonsense: unknown option",
 		"/no/such.sh":            "sbatch: error: Unable to open file /no/such.sh: no such file",
 		program:                  "it is a binary file\n  next: sbatch --wrap '" + program + "' runs it",
 		"--wrap=true " + program: "exclude each other",
