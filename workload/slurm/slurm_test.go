@@ -284,7 +284,7 @@ func TestDirectives(t *testing.T) {
 		{"#SBATCH -y\n", "", "job.sh:3: -y: unknown option"},
 		{"#SBATCH --time\n", "", "job.sh:3: --time: needs a value"},
 		{"#SBATCH --hold=1\n", "", "job.sh:3: --hold: takes no value"},
-		{"#SBATCH --export-file=x\n", "", "job.sh:3: --export-file: is not built: name the variables by --export=NAME,NAME=VALUE"},
+		{"#SBATCH --export-file=x\n", "", "job.sh:3: --export-file: is not supported: name the variables by --export=NAME,NAME=VALUE"},
 		{"#SBATCH --wrap=a\n", "", "job.sh:3: --wrap: unknown option"},
 	}
 	for _, tt := range tests {

@@ -127,8 +127,8 @@ var stepKinds = []kind{
 	{name: "het-group", takes: value},
 	{name: "pack-group", takes: value},
 	{name: "multi-prog", takes: nothing},
-	{name: "async", takes: nothing, refuse: "is not built: end the line with &"},
-	{name: "no-allocate", takes: nothing, refuse: "is not built: a step has its job's devices"},
+	{name: "async", takes: nothing, refuse: "is not supported: end the line with &"},
+	{name: "no-allocate", takes: nothing, refuse: "is not supported: a step has its job's devices"},
 	{name: "bcast-exclude", takes: value},
 	{name: "debugger-test", takes: nothing},
 	{name: "ignore-signals", takes: value},
@@ -139,7 +139,7 @@ var stepKinds = []kind{
 	{name: "x11", takes: maybe},
 }
 
-const noProlog = "is not built: let the program's own script do it"
+const noProlog = "is not supported: let the program's own script do it"
 
 // ParseStep reads the arguments of srun. The error is an Invalid
 // *workload.Error.

@@ -17,7 +17,7 @@ var sacctmgrOptions = []slurmOption{
 	{names: "associations", short: 's'},
 	{names: "help", short: 'h'},
 	{names: "immediate", short: 'i'},
-	{names: "json", takes: mayHaveValue, refusal: "is not built; sluice policy get has the documents"},
+	{names: "json", takes: mayHaveValue, refusal: "is not supported; sluice policy get has the documents"},
 	{names: "noheader", short: 'n'},
 	{names: "oneliner", short: 'o'},
 	{names: "parsable", short: 'p'},
@@ -25,7 +25,7 @@ var sacctmgrOptions = []slurmOption{
 	{names: "quiet", short: 'Q'},
 	{names: "readonly", short: 'r'},
 	{names: "verbose", short: 'v'},
-	{names: "yaml", takes: mayHaveValue, refusal: "is not built; sluice policy get has the documents"},
+	{names: "yaml", takes: mayHaveValue, refusal: "is not supported; sluice policy get has the documents"},
 }
 
 // sacctmgrFormats holds the default fields of each entity.

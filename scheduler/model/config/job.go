@@ -115,7 +115,7 @@ type jobAfter struct {
 // notBuilt names what a job may be asked for one day and is refused until
 // then: a request must never be accepted and ignored.
 var notBuilt = map[string]string{
-	"gang.island": "the choice of an island is not built yet: name models or perNode instead",
+	"gang.island": "the choice of an island is not supported yet: name models or perNode instead",
 }
 
 // ParseJob reads a file with exactly one Job and returns its spec as written,
