@@ -251,7 +251,7 @@ func (a *Agent) open() error {
 	a.record = rec
 	boot, err := shim.BootID()
 	if err != nil {
-		return workload.Errorf(workload.Unavailable, "boot id: %w", err)
+		return workload.Errorf(workload.Unavailable, "cannot read the boot id: %w", err)
 	}
 	a.boot = cmp.Or(a.config.Maintenance.Boot, workload.BootID(boot))
 	var id [8]byte
@@ -487,7 +487,7 @@ func (a *Agent) rediscovered(status []device.DriverStatus) {
 func (a *Agent) adopt() error {
 	live, ended, err := a.runner.Adopt()
 	if err != nil {
-		return workload.Errorf(workload.Unavailable, "adopt workloads: %w", err)
+		return workload.Errorf(workload.Unavailable, "cannot adopt running workloads: %w", err)
 	}
 	event := reconcile.Restarted{Boot: a.boot}
 	for _, l := range live {

@@ -199,7 +199,7 @@ func (a *Agent) looked(d workload.DeviceID, key rate.Key, look rate.Look) {
 			what = "joule"
 		}
 		text := fmt.Sprintf("it does %s %% less work per %s than it used to (%s with %s, judged by accepted shares)", workload.Decimal(int64(e.Drift)*100, 1), what, key.Algorithm, key.Miner)
-		a.config.Log.Warn("device drifts", "device", d, "uuid", key.UUID, "drift_ppm", int64(e.Drift), "miner", key.Miner, "algorithm", key.Algorithm)
+		a.config.Log.Warn("device performance has dropped", "device", d, "uuid", key.UUID, "drift_ppm", int64(e.Drift), "miner", key.Miner, "algorithm", key.Algorithm)
 		a.step(d, key.UUID, health.Told{Code: codeDrift, Text: text, Action: health.Warn})
 	case before > 0 && e.Drift == 0:
 		a.step(d, key.UUID, health.Healed{Code: codeDrift})

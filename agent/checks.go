@@ -127,7 +127,7 @@ func (a *Agent) checkSite(occasion string) error {
 			err = fmt.Errorf("the health check ended with %w%s", err, lastLines(said))
 		}
 		if err != nil {
-			err = workload.Errorf(workload.Unavailable, "%w", err).Hint("fix that; the node starts jobs again once the check passes")
+			err = workload.Errorf(workload.Unavailable, "%w", err).Hint("fix the cause; the node starts jobs again once the check passes")
 		}
 		a.recordCheck(workload.CheckSite, err)
 		return err

@@ -247,7 +247,7 @@ func (w *worker) adopt(run reconcile.Run) {
 		err = w.agent.runner.Remember(string(run.ID), data)
 	}
 	if err != nil {
-		w.agent.config.Log.Warn("run not updated", "run", run.ID, "error", err)
+		w.agent.config.Log.Warn("cannot update the run", "run", run.ID, "error", err)
 	}
 	if run.Train != nil {
 		w.capPower(run.Train.PowerCap)

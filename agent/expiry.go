@@ -67,7 +67,7 @@ func (a *Agent) writeExpiry(name string, note expiry) {
 		return
 	}
 	if err := errors.Join(os.MkdirAll(dir, 0o700), shim.WriteJSON(dir, name, note, false)); err != nil {
-		a.config.Log.Warn("superseded checkpoints not noted", "job", note.Job, "error", err)
+		a.config.Log.Warn("cannot record superseded checkpoints", "job", note.Job, "error", err)
 	}
 }
 

@@ -70,7 +70,7 @@ func (v *execSession) copyFiles(req *pb.JobFiles, end *pb.VisitEnd) error {
 		room := a.runner.Room(workload.DiskLimit{}) // The tenant's limit holds as for the job's own writes.
 		return a.runner.InFiles(folder, run, req.GetPath(), func(root *os.Root, name string) error { return v.receiveFiles(root, name, room) })
 	}
-	return workload.Errorf(workload.Invalid, "this agent cannot %q a job's files", req.GetAction())
+	return workload.Errorf(workload.Invalid, "this agent does not support the action %q on a job's files", req.GetAction())
 }
 
 // inCheckpoint calls use in the directory of one attempt's checkpoints.
@@ -86,7 +86,7 @@ func (a *Agent) inCheckpoint(job workload.JobID, req *pb.JobFiles, use func(*os.
 		return use(root, cmp.Or(req.GetPath(), "."))
 	})
 	if err == nil && !found {
-		return workload.Errorf(workload.NotFound, "the checkpoint is no longer there")
+		return workload.Errorf(workload.NotFound, "the checkpoint no longer exists")
 	}
 	return err
 }

@@ -41,7 +41,7 @@ func GiveBack(ctx context.Context, dataDir string) (workload.Guest, guest.Node, 
 			err = ctx.Err()
 		}
 	}
-	return "", guest.Node{}, workload.Errorf(workload.Unavailable, "the node is given back, but not open yet: %w", err).Hint("check %s, and run the command again", config.Kind)
+	return "", guest.Node{}, workload.Errorf(workload.Unavailable, "the node was returned to the guest, but does not accept its work yet: %w", err).Hint("check %s, and run the command again", config.Kind)
 }
 
 // openWithoutAgent does nothing while an agent runs.

@@ -143,11 +143,11 @@ func (w *worker) compileLoan(spec *runner.Spec) error {
 	a, run := w.agent, w.meta.Run
 	lender, to := a.lending.lender, run.Train.Spec.Lending().To
 	if lender == nil || lender.Config().Kind != to {
-		return nodeFault{workload.Errorf(workload.Denied, "the agent of %s does not name the guest %s", a.config.Node, to).Hint("start it with --guest %s", to)}
+		return nodeFault{workload.Errorf(workload.Denied, "the agent of %s is not configured for guest %s", a.config.Node, to).Hint("start the agent with --guest %s", to)}
 	}
 	gpus := a.gpus()
 	if len(gpus) != len(run.Devices) || !wholeGPUs(gpus) {
-		return nodeFault{workload.Errorf(workload.Invalid, "a node is lent with all of its GPUs, undivided, and %s has %d", a.config.Node, len(gpus))}
+		return nodeFault{workload.Errorf(workload.Invalid, "a node can be lent only with all of its GPUs, unsliced; %s has %d", a.config.Node, len(gpus))}
 	}
 	c := lender.Config()
 	spec.Argv = append(workload.LendCommand(), "--guest="+string(to), "--guest-node="+c.Node, "--guest-config="+c.File,
@@ -210,7 +210,7 @@ func (a *Agent) refuseVisit(dir string) error {
 		return nil // Without a spec there is no shim to visit.
 	}
 	if m, err := decodeMeta(spec.Meta); err == nil && lends(m.Run) {
-		return workload.Errorf(workload.Denied, "job %d lends its node, and takes neither commands nor signals", m.Run.Train.Job).Hint("use the tools of Kubernetes or Slurm instead")
+		return workload.Errorf(workload.Denied, "job %d lends its node, so exec and signals are not supported", m.Run.Train.Job).Hint("use the tools of Kubernetes or Slurm instead")
 	}
 	return nil
 }

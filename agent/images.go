@@ -54,7 +54,7 @@ func (a *Agent) fetched(p *pull, err error) {
 			again.Attempt = at
 			a.fetch(again)
 		case err != nil:
-			a.config.Log.Warn("image", "image", p.first.Image, "error", err)
+			a.config.Log.Warn("cannot pull image", "image", p.first.Image, "error", err)
 			wait, passes := oci.Retryable(err)
 			a.apply(reconcile.Fetched{Attempt: at, Fault: faultOf(err), Passes: passes, Wait: workload.Instant(wait.Milliseconds())})
 		default:

@@ -95,6 +95,6 @@ func (w *worker) addDriverEnv(spec *runner.Spec, equipment []string) error {
 // for a moment.
 func (w *worker) relieve() {
 	if err := createReliefFile(w.runDir(), w.meta.Run); err != nil {
-		w.agent.config.Log.Warn("workload not relieved", "run", w.meta.Run.ID, "error", err)
+		w.agent.config.Log.Warn("cannot mark the workload for handover; its miner may sleep briefly", "run", w.meta.Run.ID, "error", err)
 	}
 }

@@ -230,7 +230,7 @@ func (m *Measurement) noRate(stats mining.Stats, pollErr error) error {
 	case pollErr != nil:
 		return workload.Errorf(workload.Unavailable, "miner %s does not answer at its API: %w", m.Order.Miner, pollErr).Hint("check args and api in its document with `sluice miner check`")
 	case stats.Idle:
-		return workload.Errorf(workload.Unavailable, "miner %s has no pool", m.Order.Miner).Hint("`sluice pool check` tries a pool")
+		return workload.Errorf(workload.Unavailable, "miner %s is not connected to a pool", m.Order.Miner).Hint("test the pool with `sluice pool check`")
 	}
 	return workload.Errorf(workload.Unavailable, "miner %s reports no hashrate and no accepted work", m.Order.Miner).
 		Hint("give a longer --warm-up, or check api in its document with `sluice miner check`")

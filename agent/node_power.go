@@ -58,7 +58,7 @@ func (a *Agent) openNodePower() {
 	if err == nil {
 		a.power.peaks, a.power.draw = peaks, peaks.Draw(a.config.NodePower.Stated)
 	} else if !errors.Is(err, fs.ErrNotExist) {
-		a.config.Log.Warn("the peaks of the node's own draw are measured anew", "error", err)
+		a.config.Log.Warn("cannot load the node's saved power peaks; measuring them again", "error", err)
 	}
 }
 
@@ -86,16 +86,16 @@ func (a *Agent) takeMeterReading(machine int64, err error) {
 	switch {
 	case err != nil:
 	case !known:
-		err = workload.Errorf(workload.Unavailable, "a GPU reports no draw, so the node's own draw is unknown").Hint("sluice agent devices")
+		err = workload.Errorf(workload.Unavailable, "a GPU reports no power draw, so the node's non-GPU power is unknown").Hint("sluice agent devices")
 	case machine <= gpus:
-		err = workload.Errorf(workload.Unavailable, "the meter reads %d W, and the GPUs alone draw %d W", machine, gpus).
+		err = workload.Errorf(workload.Unavailable, "the meter reads %d W, but the GPUs alone draw %d W", machine, gpus).
 			Hint("if the meter does not cover the GPUs, give only --node-power")
 	}
 	if err != nil {
 		p.failures++
 		if p.failures == maxMeterFailures {
 			p.faults = []workload.DriverStatus{{Driver: nodeMeterDriver, State: workload.DriverFailed, Text: err.Error(), Next: workload.NextOf(err)}}
-			a.config.Log.Warn("the node's own draw is not measured", "error", err)
+			a.config.Log.Warn("cannot measure the node's non-GPU power", "error", err)
 		}
 		return
 	}
@@ -114,7 +114,7 @@ func (a *Agent) saveNodePeaks() {
 		err = atomicfile.Write(filepath.Join(a.config.DataDir, nodePeaksFile), data, atomicfile.Options{Mode: 0o600})
 	}
 	if err != nil {
-		a.config.Log.Warn("the peaks of the node's own draw were not saved", "error", err)
+		a.config.Log.Warn("cannot save the node's power peaks", "error", err)
 	}
 }
 

@@ -34,7 +34,7 @@ func (w *worker) syncWithOrder(run reconcile.Run) {
 		}
 	}
 	if err != nil && w.ctx.Err() == nil {
-		w.agent.config.Log.Warn("job does not follow its order", "run", id, "error", err)
+		w.agent.config.Log.Warn("cannot apply the requested change to the job", "run", id, "error", err)
 	}
 }
 

@@ -183,8 +183,8 @@ func (r restoration) plan(from workload.Resume, own training.Markers) ([]trainin
 	if unanswered != nil {
 		return nil, unanswered
 	}
-	return nil, checkpointMissing{workload.Errorf(workload.NotFound, "no node has all of it in %s/%s", r.saves.Dir, r.epoch).
-		Hint("put it back, or accept the loss; then: sluice job release %d", r.order.Job)}
+	return nil, checkpointMissing{workload.Errorf(workload.NotFound, "no node has the complete checkpoint in %s/%s", r.saves.Dir, r.epoch).
+		Hint("restore the files, or accept the loss; then: sluice job release %d", r.order.Job)}
 }
 
 // copy fetches one node's files, and then writes that node's marker here.
@@ -291,7 +291,7 @@ func (a *Agent) connectionFor(at workload.AttemptID) (*grpc.ClientConn, error) {
 		}
 	}
 	if conn == nil {
-		return nil, workload.Errorf(workload.Unavailable, "the node has no leader")
+		return nil, workload.Errorf(workload.Unavailable, "the node is not connected to a leader")
 	}
 	return conn, nil
 }

@@ -34,7 +34,7 @@ func (w *worker) addSecrets(spec *runner.Spec, order *workload.TrainOrder) error
 		case !ok:
 			return gone(use.Name)
 		case bytes.IndexByte(value, 0) >= 0:
-			return workload.Errorf(workload.Invalid, "secret %s contains a NUL byte, which a variable cannot carry", use.Name).Hint("name it under run.secretFiles")
+			return workload.Errorf(workload.Invalid, "secret %s contains a NUL byte, which is not allowed in an environment variable", use.Name).Hint("list the secret under run.secretFiles")
 		}
 		s.Env = append(s.Env, use.Variable+"="+string(value))
 	}

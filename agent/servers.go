@@ -12,6 +12,6 @@ func (a *Agent) learnServers(addresses []string) {
 	}
 	a.servers.Store(new(serverlist.Merge(a.config.Servers, addresses)))
 	if err := serverlist.OfAgent(a.config.DataDir).Save(addresses); err != nil {
-		a.config.Log.Warn("a restart will forget the servers' addresses", "error", err)
+		a.config.Log.Warn("cannot save the servers' addresses for the next restart", "error", err)
 	}
 }

@@ -71,7 +71,7 @@ func (a *Agent) connectLoop(ctx context.Context) {
 		}
 		redirects = 0
 		if err != nil {
-			a.config.Log.Warn("session", "error", err, "next", workload.NextOf(wire.FromStatus(err)))
+			a.config.Log.Warn("server session ended", "error", err, "next", workload.NextOf(wire.FromStatus(err)))
 		}
 		// One server that does not answer says nothing of the others.
 		if !welcomed && tried < len(servers) {
@@ -164,7 +164,7 @@ func (a *Agent) converse(ctx context.Context, target string) (leader string, wel
 		if err != nil {
 			select {
 			case addr := <-successor:
-				return addr, true, workload.Errorf(workload.NotLeader, "server %s leads in place of %s", addr, target)
+				return addr, true, workload.Errorf(workload.NotLeader, "the leader is now server %s, not %s", addr, target)
 			default:
 			}
 			if errors.Is(err, io.EOF) {
@@ -173,7 +173,7 @@ func (a *Agent) converse(ctx context.Context, target string) (leader string, wel
 			return "", welcomed, workload.Errorf(workload.Unavailable, "server %s: %w", target, err)
 		}
 		if r := m.GetRedirect(); r != nil {
-			return r.GetLeader(), false, workload.Errorf(workload.NotLeader, "server %s does not lead", target)
+			return r.GetLeader(), false, workload.Errorf(workload.NotLeader, "server %s is not the leader", target)
 		}
 		if w := m.GetWelcome(); w != nil {
 			a.spread.Store(int64(min(time.Duration(w.GetSpreadMs())*time.Millisecond, maxSpread)))
@@ -280,7 +280,7 @@ func (a *Agent) send(m *pb.AgentMessage) {
 	select {
 	case a.session.out <- m:
 	default:
-		a.config.Log.Warn("the server does not read; starting over")
+		a.config.Log.Warn("the server is not reading messages; reconnecting")
 		a.dropSession()
 	}
 }
@@ -295,7 +295,7 @@ func (a *Agent) heartbeat() {
 	}
 	seq, ok := a.controller.Beat(a.config.Boottime(), a.config.Silence)
 	if !ok {
-		a.config.Log.Warn("the server is silent; starting over")
+		a.config.Log.Warn("the server is not responding; reconnecting")
 		a.dropSession()
 		return
 	}

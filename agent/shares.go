@@ -34,7 +34,7 @@ func (a *Agent) gpuDivision() device.Division {
 		if want := cut.Of(card); want != was && (works[a.record.Slots[uuid]] || !health.Usable() || len(a.record.Stuck[uuid]) > 0) {
 			cut[card] = was
 			if was > 1 || strings.HasPrefix(card, "GPU-") { // No other hardware would have been divided.
-				a.config.Log.Warn("a GPU in use keeps its division; drain the node and restart the agent", "uuid", card, "shares", was, "wanted", want)
+				a.config.Log.Warn("cannot change the slices of a GPU in use; drain the node and restart the agent", "uuid", card, "shares", was, "wanted", want)
 			}
 		}
 	}
@@ -74,7 +74,7 @@ func (a *Agent) enforceShareMemory(fresh []workload.Sample, seen []tenants) {
 			a.health.overdrawn = map[reconcile.RunID]string{}
 		}
 		a.health.overdrawn[run.ID] = fmt.Sprintf("it held %d MiB of GPU memory, and its share has %d MiB", sum>>20, share.Memory>>20)
-		a.config.Log.Warn("workload exceeds its share and is killed", "run", run.ID, "device", share.ID, "bytes", sum, "limit_bytes", share.Memory)
+		a.config.Log.Warn("workload exceeds the memory of its GPU slice and is killed", "run", run.ID, "device", share.ID, "bytes", sum, "limit_bytes", share.Memory)
 		w.do(func() { a.runner.Insist(w.ctx, string(run.ID), 0, -1) })
 	}
 }

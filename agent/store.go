@@ -113,7 +113,7 @@ func (s *store) load() (rec record, note string, err error) {
 	if note != "" {
 		// Starting from nothing would forget every epoch.
 		return record{}, note, workload.Errorf(workload.Internal, "agent state in %s: %s", s.dir, note).
-			Hint("restore it, or remove both files once nothing runs on this node and the leader has fenced it")
+			Hint("restore the state file, or remove both files once nothing runs on this node and the leader has fenced the node")
 	}
 	return record{}, "", nil
 }

@@ -14,7 +14,7 @@ func (s *Set) Identify(ctx context.Context, id workload.DeviceID, on bool) error
 	}
 	i, ok := e.driver.(Identifier)
 	if !ok {
-		return workload.Errorf(workload.Invalid, "driver %s has no light to switch on", e.driver.Name())
+		return workload.Errorf(workload.Invalid, "driver %s does not support a locator LED", e.driver.Name())
 	}
 	return s.runOperatorAction(ctx, e, func(ctx context.Context) error { return i.Identify(ctx, e.device.UUID, on) })
 }

@@ -45,7 +45,7 @@ func Change[T any](ctx context.Context, s Setting[T], want T) (T, error) {
 		return got, fail
 	}
 	if err := s.Write(back, old); err != nil {
-		return old, errors.Join(fail, workload.Errorf(workload.Unavailable, "%s could not be put back: %w", s.Name, err))
+		return old, errors.Join(fail, workload.Errorf(workload.Unavailable, "cannot restore %s: %w", s.Name, err))
 	}
 	return old, fail
 }

@@ -23,7 +23,7 @@ func ParseDivision(entries []string) (Division, error) {
 			return nil, workload.Errorf(workload.Invalid, "%q is neither a number from 1 to %d nor UUID=NUMBER", entry, workload.MaxShares)
 		}
 		if _, twice := cut[uuid]; twice {
-			return nil, workload.Errorf(workload.Invalid, "%q divides a GPU that an earlier entry has divided", entry)
+			return nil, workload.Errorf(workload.Invalid, "%q: an earlier entry already slices this GPU", entry)
 		}
 		cut[uuid] = n
 	}

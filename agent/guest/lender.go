@@ -91,7 +91,7 @@ func NewLender(config Config, host Host) (*Lender, error) {
 	case errors.Is(err, os.ErrNotExist):
 		l.loan.Open = true
 	case err != nil:
-		return nil, workload.Errorf(workload.Internal, "%s in %s is unreadable: %w", loanFile, host.Dir, err).Hint("remove it; the agent then waits until the guest's work has ended")
+		return nil, workload.Errorf(workload.Internal, "%s in %s is unreadable: %w", loanFile, host.Dir, err).Hint("remove the file; the agent then waits until the guest's work has ended")
 	case l.loan.Fenced && l.loan.Boot != host.Boot:
 		l.loan.Lent = true // The reboot has started the daemon again.
 	}
@@ -110,7 +110,7 @@ func CheckReturned(dir string) error {
 		return nil // There is no loan, or none that says anything.
 	}
 	if l.Lent || l.Fenced {
-		return workload.Errorf(workload.Conflict, "the node is still lent, and the agent names no guest").Hint("start it with --guest until the node is back")
+		return workload.Errorf(workload.Conflict, "the node is still lent, but the agent was started without --guest").Hint("run the agent with --guest until the node is returned")
 	}
 	_ = os.Remove(filepath.Join(dir, configFile)) // An earlier release has written none.
 	return errors.Join(UndoGiveBack(dir), os.Remove(filepath.Join(dir, loanFile)))

@@ -106,7 +106,7 @@ func parseDCMI(out string) (int64, error) {
 		values[strings.TrimSpace(key)] = strings.TrimSpace(value)
 	}
 	if values["Power reading state is"] == "deactivated" {
-		return 0, workload.Errorf(workload.Unavailable, "the management controller does not measure power").Hint("switch on power monitoring there, or give only --node-power")
+		return 0, workload.Errorf(workload.Unavailable, "the BMC does not measure power").Hint("enable power monitoring in the BMC, or give only --node-power")
 	}
 	digits, isWatts := strings.CutSuffix(values["Instantaneous power reading"], " Watts")
 	watts, err := strconv.ParseInt(digits, 10, 64)
@@ -119,7 +119,7 @@ func parseDCMI(out string) (int64, error) {
 // checkReading refuses what firmware reports in place of a reading.
 func checkReading(watts int64) (int64, error) {
 	if watts <= 0 || watts > maxMachineWatts {
-		return 0, workload.Errorf(workload.Unavailable, "the meter reads %d W, which no running machine draws", watts).Hint("try the other --node-meter, or give only --node-power")
+		return 0, workload.Errorf(workload.Unavailable, "the meter reads %d W, which is implausible for a running machine", watts).Hint("try the other --node-meter, or give only --node-power")
 	}
 	return watts, nil
 }

@@ -82,7 +82,7 @@ func (r *Runner) adoptOne(id, dir string) (Run, *Ended, bool) {
 	case run.State.BootID != r.boot:
 		end.Exit = shim.Exit{Code: 128 + int(unix.SIGKILL), Cause: shim.CauseReboot, AtMs: time.Now().UnixMilli(), Note: "the machine was restarted"}
 		if err := shim.WriteJSON(dir, shim.ExitFile, end.Exit, true); err != nil {
-			r.config.Log.Warn("exit not written", "run", id, "error", err)
+			r.config.Log.Warn("cannot write the exit status", "run", id, "error", err)
 		}
 		return run, end, true
 	case run.State.Work.PID == 0 && !run.State.Shim.Alive():

@@ -87,7 +87,7 @@ func stageMounts(dir string, c oci.Container, asked []workload.Mount, config *oc
 	}
 	for path := range written { // Each is refused alike, so order does not matter.
 		if _, in, err := note(path, true); err != nil || in != nil {
-			return nil, cmp.Or(err, error(workload.Errorf(workload.Denied, "a mount covers %s, which the container's runtime writes", path)))
+			return nil, cmp.Or(err, error(workload.Errorf(workload.Denied, "a mount hides %s, which the container runtime must write", path)))
 		}
 	}
 	_, _, err := note(config.Process.Cwd, false)

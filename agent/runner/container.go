@@ -19,7 +19,7 @@ import (
 // insists on cgroups of its own making, out of the shim's reach.
 func (r *Runner) Runtime() (string, error) {
 	if a := r.Available(); !a.OwnUID || !a.PIDs || !a.Mounts {
-		return "", workload.Errorf(workload.Unavailable, "containers need an agent that is root and namespaces, which this node lacks").Hint("%s", a.Note)
+		return "", workload.Errorf(workload.Unavailable, "this node cannot run containers: they require namespaces and an agent that runs as root").Hint("%s", a.Note)
 	}
 	path, err := exec.LookPath("crun")
 	if err != nil {
@@ -61,7 +61,7 @@ type container struct {
 func (r *Runner) container(dir, work string, image oci.Image, spec Spec, file shim.Spec) (c container, err error) {
 	p, ok := profiles[cmp.Or(spec.Profile, workload.ProfileTraining)]
 	if !ok && spec.Profile != workload.ProfileOpen {
-		return c, workload.Errorf(workload.Invalid, "no isolation profile is called %q", spec.Profile)
+		return c, workload.Errorf(workload.Invalid, "unknown isolation profile %q", spec.Profile)
 	}
 	// The store's directories are the digest's; an alias leads to one.
 	if image.Root, err = filepath.EvalSymlinks(image.Root); err != nil {

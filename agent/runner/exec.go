@@ -81,7 +81,7 @@ func (r *Runner) Signal(id string, sig unix.Signal, step bool) (Signalled, error
 		return Signalled{Ask: argv}, nil
 	}
 	if step {
-		return Signalled{}, workload.Errorf(workload.Conflict, "the job has no steps: no script of it calls srun")
+		return Signalled{}, workload.Errorf(workload.Conflict, "the job has no steps: none of its scripts calls srun")
 	}
 	state, err := r.ask(id, shim.Request{Op: "signal", Signal: int(sig)})
 	if err != nil {

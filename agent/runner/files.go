@@ -40,7 +40,7 @@ func (r *Runner) InFiles(folder Folder, run, name string, use func(root *os.Root
 	}
 	defer f.Close()
 	if at := shim.RealPath(f); r.isSystemDir(at) {
-		return workload.Errorf(workload.Denied, "the job works in %s, which is not a folder of its own", at).Hint("use sluice job exec")
+		return workload.Errorf(workload.Denied, "the job's working directory %s is not a private job folder", at).Hint("use sluice job exec")
 	}
 	return reach.As(func() error {
 		root, err := os.OpenRoot(shim.Via(f))
@@ -78,7 +78,7 @@ func (r *Runner) workdirOf(run string, spec shim.Spec, part string) (string, err
 	var config struct{ Process struct{ Cwd string } }
 	shim.ReadJSON(filepath.Join(r.Dir(run), "bundle"), "config.json", &config) // Without it, the error below applies.
 	if !shim.Below(filepath.Clean(config.Process.Cwd), work) {
-		return "", workload.Errorf(workload.Invalid, "the job works in a directory of its container").Hint("leave run.workdir out, or copy from its home, ~")
+		return "", workload.Errorf(workload.Invalid, "the job's working directory is inside its container").Hint("omit run.workdir, or copy from the job's home, ~")
 	}
 	return config.Process.Cwd, nil
 }

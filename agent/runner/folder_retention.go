@@ -83,7 +83,7 @@ func (r *Runner) emptyTrash() {
 			continue
 		}
 		if err := removeTree(filepath.Join(dir, name)); err != nil {
-			r.config.Log.Warn("a job's folder not removed", "folder", name, "error", err)
+			r.config.Log.Warn("cannot remove a job's folder", "folder", name, "error", err)
 		}
 	}
 }

@@ -73,7 +73,7 @@ func (r *Runner) isolate(spec Spec, file shim.Spec, work string) (*shim.Isolatio
 	}
 	p, ok := profiles[name]
 	if !ok {
-		return nil, workload.Errorf(workload.Invalid, "no isolation profile is called %q", name)
+		return nil, workload.Errorf(workload.Invalid, "unknown isolation profile %q", name)
 	}
 	a := r.Available()
 	if p.net && !a.Net {

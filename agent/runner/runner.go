@@ -181,7 +181,7 @@ func New(config Config) (*Runner, error) {
 	config.Logs.Floor = cmp.Or(config.Logs.Floor, statDisk(config.Root).logFloor())
 	boot, err := shim.BootID()
 	if err != nil {
-		return nil, workload.Errorf(workload.Unavailable, "boot id: %w", err)
+		return nil, workload.Errorf(workload.Unavailable, "cannot read the boot id: %w", err)
 	}
 	r := &Runner{config: config, boot: boot, ends: make(chan Ended, 256), startSlots: newStartSlots(), watched: map[string]*shim.Client{}, surveyed: make(chan struct{})}
 	if config.Available != nil {
@@ -431,7 +431,7 @@ func (r *Runner) collect(run Run, meta json.RawMessage) Ended {
 	ended.Exit = shim.Exit{Code: 128 + int(unix.SIGKILL), Cause: shim.CauseOrder, AtMs: time.Now().UnixMilli(), Killed: true, Contain: state.Contain,
 		Note: "its shim was killed; the workload was ended with it"}
 	if err := shim.WriteJSON(run.Dir, shim.ExitFile, ended.Exit, true); err != nil {
-		r.config.Log.Warn("exit not written", "run", run.ID, "error", err)
+		r.config.Log.Warn("cannot write the exit status", "run", run.ID, "error", err)
 	}
 	return ended
 }

@@ -63,7 +63,7 @@ func (r *Runner) OpenSaves(spec Spec, dir string, tenant workload.TenantName, jo
 	if err != nil {
 		s.Close()
 		if errors.Is(err, fs.ErrPermission) && s.reach.Switch {
-			return nil, workload.Errorf(workload.Denied, "checkpoint.dir: account %d of tenant %s may not write %s; name a folder that it may write, or give it this one",
+			return nil, workload.Errorf(workload.Denied, "checkpoint.dir: account %d of tenant %s may not write %s; choose a writable folder, or grant the account write access",
 				account.UID, tenant, s.Dir)
 		}
 		return nil, fmt.Errorf("checkpoint.dir: %s: %w", s.Dir, err)

@@ -104,7 +104,7 @@ func (d *Driver) nodesOf(uuid string) ([]node, error) {
 	}
 	minor := card.facts.Minor
 	if g.read.IsZero() || card.read.IsZero() || minor < 0 {
-		return nil, workload.Errorf(workload.Unavailable, "the driver does not say which device node %s has", uuid).Hint("nvidia-smi -q on that machine shows more")
+		return nil, workload.Errorf(workload.Unavailable, "the driver reports no device node for %s", uuid).Hint("run nvidia-smi -q on that machine for details")
 	}
 	nodes := []node{{d.root().Card(minor), []string{fmt.Sprintf("-c=%d", minor)}}}
 	if g.facts.Parent == "" {

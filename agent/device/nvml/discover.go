@@ -69,7 +69,7 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 		devices = append(devices, dev)
 	}
 	if len(devices) == 0 && n > 0 {
-		return nil, workload.Errorf(workload.Internal, "nvml: %d devices are there and none answers", n)
+		return nil, workload.Errorf(workload.Internal, "nvml: found %d devices, but none responds", n)
 	}
 	d.mu.Lock()
 	for i := range devices {

@@ -108,11 +108,11 @@ func (d *Driver) SetPowerCap(ctx context.Context, uuid string, watts int64) (int
 	case f.Parent != "" && watts == 0:
 		return 0, nil // There is nothing to lift.
 	case f.Parent != "":
-		return 0, workload.Errorf(workload.Invalid, "nvml: %s is part of a GPU, whose draw cannot be limited for one part", uuid)
+		return 0, workload.Errorf(workload.Invalid, "nvml: %s is a GPU slice, which cannot have its own power cap", uuid)
 	case watts < 0 || watts > maxMilliwatts/1000:
-		return 0, workload.Errorf(workload.Invalid, "a cap of %d W", watts)
+		return 0, workload.Errorf(workload.Invalid, "invalid power cap of %d W", watts)
 	case watts > 0 && watts*1000 < int64(f.MinMW):
-		return 0, workload.Errorf(workload.Invalid, "a cap of %d W is below the %d W that the device can be held to", watts, f.MinMW/1000)
+		return 0, workload.Errorf(workload.Invalid, "a power cap of %d W is below the device's minimum of %d W", watts, f.MinMW/1000)
 	}
 	d.capping.Lock()
 	defer d.capping.Unlock()

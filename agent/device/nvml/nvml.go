@@ -295,7 +295,7 @@ func (d *Driver) find(uuid string) (gpu, error) {
 	}
 	g, ok := d.gpus[uuid]
 	if !ok {
-		return gpu{}, workload.Errorf(workload.NotFound, "nvml knows no GPU %q", uuid)
+		return gpu{}, workload.Errorf(workload.NotFound, "nvml: GPU %q not found", uuid)
 	}
 	return *g, nil
 }

@@ -41,10 +41,10 @@ type pool struct {
 
 func (p *pool) start() (*process, error) {
 	if len(p.argv) == 0 {
-		return nil, workload.Errorf(workload.Unavailable, "nvml: this program does not know its own path")
+		return nil, workload.Errorf(workload.Unavailable, "nvml: cannot find the path of this executable")
 	}
 	if p.stuck.Load() >= maxStuck {
-		return nil, workload.Errorf(workload.Unavailable, "nvml: %d helpers hang in the kernel driver", maxStuck).Hint("reboot when the node is empty")
+		return nil, workload.Errorf(workload.Unavailable, "nvml: %d helper processes are stuck in the kernel driver", maxStuck).Hint("drain and reboot the node")
 	}
 	// Pipes of our own: deadlines work on them, and nothing reads behind us.
 	inRead, inWrite, err := os.Pipe()
@@ -69,7 +69,7 @@ func (p *pool) start() (*process, error) {
 	if err != nil {
 		inWrite.Close()
 		outRead.Close()
-		return nil, workload.Errorf(workload.Unavailable, "nvml: start the helper: %w", err)
+		return nil, workload.Errorf(workload.Unavailable, "nvml: cannot start the helper process: %w", err)
 	}
 	h := &process{cmd: cmd, in: inWrite, out: outRead, read: bufio.NewReader(outRead)}
 	p.stuck.Add(1) // until reaped; a living helper counts as one
@@ -84,7 +84,7 @@ func (p *pool) start() (*process, error) {
 // error the helper is gone.
 func (h *process) call(ctx context.Context, q request, limit time.Duration) (reply, error) {
 	if h.gone {
-		return reply{}, workload.Errorf(workload.Unavailable, "nvml: the helper has ended")
+		return reply{}, workload.Errorf(workload.Unavailable, "nvml: the helper process has exited")
 	}
 	end := time.Now().Add(limit)
 	ours := true // whether the limit, and not the caller's context, ends the wait
@@ -116,7 +116,7 @@ func (h *process) call(ctx context.Context, q request, limit time.Duration) (rep
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return reply{}, workload.Errorf(workload.Unavailable, "nvml: %w", context.DeadlineExceeded)
 	}
-	return reply{}, workload.Errorf(workload.Unavailable, "nvml: the helper ended: %w", err)
+	return reply{}, workload.Errorf(workload.Unavailable, "nvml: the helper process exited: %w", err)
 }
 
 // kill ends the helper without waiting for it: in a hung call it may not die.

@@ -31,7 +31,7 @@ const clockStep = 15
 // locked to, so the effect is observed: no clock above the step nearest to its limit.
 func (d *Driver) SetClocks(ctx context.Context, uuid string, want device.Clocks) (device.Clocks, error) {
 	if want.Core < 0 || want.Memory < 0 || max(want.Core, want.Memory) > 100_000 {
-		return device.Clocks{}, workload.Errorf(workload.Invalid, "clocks of %d and %d MHz", want.Core, want.Memory)
+		return device.Clocks{}, workload.Errorf(workload.Invalid, "invalid core and memory clocks of %d and %d MHz", want.Core, want.Memory)
 	}
 	write := func(ctx context.Context, c device.Clocks) (device.Clocks, error) {
 		r, err := d.asked(ctx, uuid, request{Op: opClocks, Core: uint32(c.Core), Memory: uint32(c.Memory)}, "set the clocks of")
@@ -176,11 +176,11 @@ func (d *Driver) SelfTest(ctx context.Context, uuid string) error {
 	case dev.Health != workload.Healthy && dev.Code != health.CodeMIG:
 		return workload.Errorf(workload.Unavailable, "nvml: test %s: %s", uuid, dev.Note)
 	case len(pids) > 0:
-		return workload.Errorf(workload.Unavailable, "nvml: test %s: process %d uses it", uuid, pids[0])
+		return workload.Errorf(workload.Unavailable, "nvml: test %s: process %d is using the GPU", uuid, pids[0])
 	case sample.Watts < 0 && sample.MilliC < 0 && g.facts.Parent == "":
 		return workload.Errorf(workload.Unavailable, "nvml: test %s: neither power nor temperature can be read", uuid)
 	case dev.Memory == 0 && !r.Facts.Shared:
-		return workload.Errorf(workload.Unavailable, "nvml: test %s: it has no memory", uuid)
+		return workload.Errorf(workload.Unavailable, "nvml: test %s: the GPU reports no memory", uuid)
 	}
 	d.edit(uuid, func(g *gpu) {
 		r.Facts.Instance = g.facts.Instance

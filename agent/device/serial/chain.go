@@ -58,7 +58,7 @@ func identify(ctx context.Context, l *link, model string) (identity, error) {
 			return identity{}, ctx.Err()
 		}
 	}
-	return identity{}, workload.Errorf(workload.NotFound, "no chip answers at any speed")
+	return identity{}, workload.Errorf(workload.NotFound, "no chip answers at any baud rate")
 }
 
 // chain is a chain of chips on an open line.
@@ -86,7 +86,7 @@ func openChain(ctx context.Context, l *link, spec PortSpec) (*chain, error) {
 		return nil, err
 	}
 	if spec.Model != "" && spec.Model != id.model.Name {
-		return nil, workload.Errorf(workload.Invalid, "the chips say they are %s, not %s", id.model.Name, spec.Model)
+		return nil, workload.Errorf(workload.Invalid, "the chips identify as %s, not %s", id.model.Name, spec.Model)
 	}
 	c := &chain{link: l, model: id.model, spec: spec, chips: id.count, baud: id.baud, ramp: rampEvery}
 	l.speak(c.model, false)
@@ -113,7 +113,7 @@ func (c *chain) setBaud(ctx context.Context, divider, baud int) error {
 		return ctx.Err()
 	}
 	if err := c.link.port.SetBaud(baud); err != nil {
-		return workload.Errorf(workload.Unavailable, "line speed %d: %w", baud, err)
+		return workload.Errorf(workload.Unavailable, "cannot set baud rate %d: %w", baud, err)
 	}
 	c.baud = baud
 	return nil
@@ -230,7 +230,7 @@ func (c *chain) bringUp(ctx context.Context) error {
 		return err
 	}
 	if n == 0 {
-		return workload.Errorf(workload.Unavailable, "chips fell silent while they were brought up")
+		return workload.Errorf(workload.Unavailable, "chips stopped responding during initialisation")
 	}
 	return nil
 }
@@ -327,13 +327,13 @@ func (c *chain) hurry(ctx context.Context) error {
 	}
 	c.slow = true
 	if err := c.link.port.SetBaud(slowBaud); err != nil {
-		return workload.Errorf(workload.Unavailable, "line speed: %w", err)
+		return workload.Errorf(workload.Unavailable, "cannot set the baud rate: %w", err)
 	}
 	c.baud = slowBaud
 	if regs, err := c.link.ask(ctx, bm.All, bm.RegChipID, 1, silentLimit, answerQuiet); err != nil || len(regs) > 0 {
 		return err // they have not heard, and are as good as before
 	}
-	return workload.Errorf(workload.Unavailable, "chips are silent since the line speed was changed")
+	return workload.Errorf(workload.Unavailable, "chips stopped responding after the baud rate changed")
 }
 
 // setRolling sets which version bits the chips roll. From the first time on

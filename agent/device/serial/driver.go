@@ -202,7 +202,7 @@ func (u *unit) see(spec PortSpec, last Status, known bool, before string) (Statu
 	}
 	st, err := Probe(ctx, spec)
 	if err == nil && (st.Chip == "" || st.Chips == 0) {
-		err = workload.Errorf(workload.Unavailable, "its chips are being brought up")
+		err = workload.Errorf(workload.Unavailable, "the device's chips are still initialising")
 	}
 	return st, version, err
 }

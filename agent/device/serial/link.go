@@ -139,7 +139,7 @@ func (l *link) send(b []byte) error {
 	case <-l.done:
 		return l.failure()
 	case <-late.C:
-		return workload.Errorf(workload.Unavailable, "serial line takes nothing")
+		return workload.Errorf(workload.Unavailable, "cannot write to the serial port: no data is accepted")
 	}
 	select {
 	case err := <-r.done:
@@ -150,7 +150,7 @@ func (l *link) send(b []byte) error {
 	case <-l.done:
 		return l.failure()
 	case <-late.C:
-		return workload.Errorf(workload.Unavailable, "serial line takes nothing")
+		return workload.Errorf(workload.Unavailable, "cannot write to the serial port: no data is accepted")
 	}
 }
 

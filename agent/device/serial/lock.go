@@ -43,7 +43,7 @@ func acquire(path string) (*hold, error) {
 		return nil, workload.Errorf(workload.Conflict, "serial port %s is in use by another process of this program", path)
 	}
 	if err != nil {
-		return nil, workload.Errorf(workload.Unavailable, "lock of serial port %s: %w", path, err)
+		return nil, workload.Errorf(workload.Unavailable, "cannot lock serial port %s: %w", path, err)
 	}
 	return &hold{ln}, nil
 }
@@ -101,12 +101,12 @@ func ask(ctx context.Context, path string) (Status, error) {
 		return s, errNoHolder
 	}
 	if err != nil {
-		return s, workload.Errorf(workload.Unavailable, "holder of serial port %s: %w", path, err)
+		return s, workload.Errorf(workload.Unavailable, "cannot query the process that holds serial port %s: %w", path, err)
 	}
 	defer c.Close()
 	conn := c.(*net.UnixConn)
 	if err := ours(conn); err != nil {
-		return s, workload.Errorf(workload.Denied, "holder of serial port %s: %w", path, err)
+		return s, workload.Errorf(workload.Denied, "cannot query the process that holds serial port %s: %w", path, err)
 	}
 	deadline := time.Now().Add(2 * time.Second)
 	if at, ok := ctx.Deadline(); ok && at.Before(deadline) {
@@ -118,7 +118,7 @@ func ask(ctx context.Context, path string) (Status, error) {
 		err = json.Unmarshal(data, &s)
 	}
 	if err != nil {
-		return s, workload.Errorf(workload.Unavailable, "holder of serial port %s: %w", path, err)
+		return s, workload.Errorf(workload.Unavailable, "cannot query the process that holds serial port %s: %w", path, err)
 	}
 	return s, nil
 }

@@ -143,7 +143,7 @@ func (m *Miner) persist(ctx context.Context) error {
 		if fruitful {
 			rung = 0
 		}
-		m.log.Warn("chain", "error", err, "rung", rung)
+		m.log.Warn("chip chain failed", "error", err, "rung", rung)
 		m.note("silent", err.Error())
 		if kind := workload.KindOf(err); errors.Is(err, errGone) || kind == workload.Invalid || kind == workload.Denied || kind == workload.Conflict {
 			return err

@@ -67,7 +67,7 @@ func exclusive(path string) (func(), error) {
 	taken, err := unix.IoctlGetInt(fd, unix.TIOCGEXCL)
 	if err == nil && taken != 0 {
 		unix.Close(fd)
-		return nil, workload.Errorf(workload.Conflict, "serial port %s: another program has it", path)
+		return nil, workload.Errorf(workload.Conflict, "serial port %s is in use by another program", path)
 	}
 	return func() { unix.Close(fd) }, nil
 }

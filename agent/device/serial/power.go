@@ -84,14 +84,14 @@ func controlAnswer(r io.Reader, id byte) error {
 	}
 	n := binary.LittleEndian.Uint16(head[:])
 	if n > 64 || head[2] != id {
-		return workload.Errorf(workload.Unavailable, "reset line: the control port answers out of turn")
+		return workload.Errorf(workload.Unavailable, "reset line: unexpected reply from the control port")
 	}
 	data := make([]byte, n)
 	if _, err := io.ReadFull(r, data); err != nil {
 		return workload.Errorf(workload.Unavailable, "reset line: %w", err)
 	}
 	if n == 2 && data[0] == controlErrorMark {
-		return workload.Errorf(workload.Unavailable, "reset line: the control port refuses with %#x", data[1])
+		return workload.Errorf(workload.Unavailable, "reset line: the control port returned error %#x", data[1])
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func ParsePort(s string) (PortSpec, error) {
 		case "zero-bits":
 			spec.ZeroBits, err = between(value, 1, bm.BaseBits)
 		default:
-			return spec, workload.Errorf(workload.Invalid, "serial port %q: %q is not known", s, key).Hint("use model, chips and zero-bits, such as /dev/ttyACM1,model=bm1370,chips=1")
+			return spec, workload.Errorf(workload.Invalid, "serial port %q: unknown option %q", s, key).Hint("use model, chips and zero-bits, such as /dev/ttyACM1,model=bm1370,chips=1")
 		}
 		if err != nil {
 			return spec, workload.Errorf(workload.Invalid, "serial port %q: %s: %w", s, key, err)

@@ -126,7 +126,7 @@ func (d *Driver) SetPowerCap(_ context.Context, uuid string, watts int64) (int64
 		return 0, workload.Errorf(workload.NotFound, "no simulated device %s", uuid)
 	}
 	if watts < 0 {
-		return 0, workload.Errorf(workload.Invalid, "a cap of %d W", watts)
+		return 0, workload.Errorf(workload.Invalid, "invalid power cap of %d W", watts)
 	}
 	if watts != 0 && watts < u.model.Idle {
 		return 0, workload.Errorf(workload.Invalid, "a cap of %d W is below the idle draw of %d W", watts, u.model.Idle)
@@ -144,7 +144,7 @@ func (d *Driver) Reset(_ context.Context, uuid string) error {
 	case !ok:
 		return workload.Errorf(workload.NotFound, "no simulated device %s", uuid)
 	case u.activity.Use == workload.Mining || u.activity.Use == workload.Training:
-		return workload.Errorf(workload.Conflict, "simulated device %s is at work", uuid)
+		return workload.Errorf(workload.Conflict, "simulated device %s is busy", uuid)
 	}
 	u.cap = 0
 	return nil

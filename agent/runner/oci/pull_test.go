@@ -209,7 +209,7 @@ func TestPullSaysWhoseDoingItIs(t *testing.T) {
 		{"unknown digest", b.address + "/a@sha256:" + strings.Repeat("0", 64), nil, workload.NotFound, "has no such image"},
 		{"nobody there", "127.0.0.1:1/a@sha256:" + good, nil, workload.Unavailable, "cannot be reached"},
 		{"no name", "nowhere.invalid/a@sha256:" + good, nil, workload.Unavailable, "cannot be reached"},
-		{"full disk", b.address + "/a@sha256:" + good, func(p *Puller) { p.Store.Floor = 1 << 60 }, workload.Exhausted, "no room"},
+		{"full disk", b.address + "/a@sha256:" + good, func(p *Puller) { p.Store.Floor = 1 << 60 }, workload.Exhausted, "not enough disk space"},
 		{"changed on the way", b.address + "/a@sha256:" + good, func(*Puller) {
 			b.spoils(func(path string, body io.Reader) io.Reader {
 				data, _ := io.ReadAll(body)
@@ -222,8 +222,8 @@ func TestPullSaysWhoseDoingItIs(t *testing.T) {
 		{"no access", b.address + "/a@sha256:" + good, func(*Puller) {
 			b.spoils(nil)
 			t.Setenv("DOCKER_CONFIG", ocitest.Login(t, b.address, "wrong"))
-		}, workload.Denied, "gives no access to a"},
-		{"no login", b.address + "/a@sha256:" + good, func(*Puller) { t.Setenv("DOCKER_CONFIG", t.TempDir()) }, workload.Denied, "gives no access to a"},
+		}, workload.Denied, "denied access to a"},
+		{"no login", b.address + "/a@sha256:" + good, func(*Puller) { t.Setenv("DOCKER_CONFIG", t.TempDir()) }, workload.Denied, "denied access to a"},
 	} {
 		p := Puller{Store: s, Pause: time.Millisecond}
 		if c.edit != nil {

@@ -38,7 +38,7 @@ func (l Login) Resolve(ctx context.Context, ref string) (string, error) {
 		return "", l.refusal(ref, repo.Reference, err)
 	}
 	if d.Digest.Algorithm() != digest.SHA256 {
-		return "", workload.Errorf(workload.Invalid, "image %s has the digest %s, which is not of sha256", ref, d.Digest)
+		return "", workload.Errorf(workload.Invalid, "image %s has the digest %s, but only sha256 is supported", ref, d.Digest)
 	}
 	return ref + "@" + d.Digest.String(), nil
 }
@@ -52,7 +52,7 @@ func (l Login) repository(ref string) (*remote.Repository, error) {
 	}
 	store, err := l.store()
 	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "credentials of registries: %w", err)
+		return nil, workload.Errorf(workload.Invalid, "cannot read registry credentials: %w", err)
 	}
 	repo.Client = &auth.Client{Client: registryClient, Cache: auth.NewCache(), Credential: credentials.Credential(store)}
 	repo.PlainHTTP = loopback(repo.Reference.Registry)
@@ -110,22 +110,22 @@ func (l Login) refusal(ref string, at registry.Reference, err error) error {
 	case errors.Is(err, context.Canceled):
 		return err
 	case asked && pause.status == http.StatusTooManyRequests:
-		return workload.Errorf(workload.Exhausted, "image %s: %s has had too many requests from here: %w", ref, at.Registry, pause).Hint("log in to it, which raises its limit, or wait")
+		return workload.Errorf(workload.Exhausted, "image %s: too many requests to %s: %w", ref, at.Registry, pause).Hint("log in to the registry for a higher rate limit, or wait")
 	case asked:
-		return workload.Errorf(workload.Unavailable, "image %s: %s is out of service: %w", ref, at.Registry, pause)
+		return workload.Errorf(workload.Unavailable, "image %s: %s is unavailable: %w", ref, at.Registry, pause)
 	case errors.Is(err, errdef.ErrNotFound) || status == http.StatusNotFound:
-		return workload.Errorf(workload.NotFound, "image %s: %s has no such image", ref, at.Registry).Hint("see its tags and digests there; a digest disappears when its tag is deleted or overwritten")
+		return workload.Errorf(workload.NotFound, "image %s: %s has no such image", ref, at.Registry).Hint("check the tags and digests in the registry; a digest disappears when its tag is deleted or overwritten")
 	case status == http.StatusUnauthorized || status == http.StatusForbidden || errors.Is(err, auth.ErrBasicCredentialNotFound):
-		return workload.Errorf(workload.Denied, "image %s: %s gives no access to %s, or has no such repository", ref, at.Registry, at.Repository).
+		return workload.Errorf(workload.Denied, "image %s: %s denied access to %s, or has no such repository", ref, at.Registry, at.Repository).
 			Hint("%s", l.accessHint(at.Registry))
 	case status == http.StatusTooManyRequests:
-		return workload.Errorf(workload.Exhausted, "image %s: %s has had too many requests from here", ref, at.Registry).Hint("log in to it, which raises its limit, or wait")
+		return workload.Errorf(workload.Exhausted, "image %s: too many requests to %s", ref, at.Registry).Hint("log in to the registry for a higher rate limit, or wait")
 	case errors.Is(err, syscall.ENOSPC):
 		return workload.Errorf(workload.Exhausted, "image %s: %w", ref, err)
 	case errors.As(err, &certificate):
 		return workload.Errorf(workload.Unavailable, "image %s: %w", ref, err).Hint("add the certificate authority of %s to those that the machine trusts", at.Registry)
 	case errors.As(err, &unreached):
-		return workload.Errorf(workload.Unavailable, "image %s: %s cannot be reached: %w", ref, at.Registry, err).Hint("curl https://%s/v2/ from there shows more", at.Host())
+		return workload.Errorf(workload.Unavailable, "image %s: %s cannot be reached: %w", ref, at.Registry, err).Hint("run curl https://%s/v2/ on that machine for details", at.Host())
 	}
 	return workload.Errorf(workload.Unavailable, "image %s: %w", ref, err)
 }

@@ -35,7 +35,7 @@ func (s Store) enough(need int64) error {
 	}
 	floor := cmp.Or(s.Floor, DefaultFloor)
 	if free := int64(st.Bavail) * st.Bsize; free-floor < need {
-		return workload.Errorf(workload.Exhausted, "%s has no room for an image: it needs %s beside the %s that stay free, and %s are left", s.Dir,
+		return workload.Errorf(workload.Exhausted, "not enough disk space in %s: the image needs %s plus a reserve of %s, but only %s are free", s.Dir,
 			workload.FormatBytes(need), workload.FormatBytes(floor), workload.FormatBytes(free)).Hint("make room on that disk, or give the agent a larger one with --data-dir")
 	}
 	return nil

@@ -71,7 +71,7 @@ func checkSecretNameArg(cmd *cobra.Command, args []string) error {
 		return cli.Usagef("%s takes the name alone: a value on the command line can be read by everybody on this machine", cmd.CommandPath()).
 			Hint("pass the value on standard input or with --file; if you typed a real secret, replace it")
 	case !workload.ValidName(args[0]):
-		return cli.Usagef("the name of a secret has 1 to 63 lower-case letters, digits or hyphens").Hint("for example, hf-token, which jobs find in HF_TOKEN")
+		return cli.Usagef("the name of a secret must be 1 to 63 lower-case letters, digits or hyphens").Hint("for example, hf-token, which jobs find in HF_TOKEN")
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func parseMinerAddresses(args []string) (addrs minerAddresses, err error) {
 			return addrs, err
 		}
 		if len(list.ByAddress) == 0 {
-			return addrs, workload.Errorf(workload.Invalid, "%s names no address", arg).Hint("add a column of addresses; a list of MACs goes to --miner-places, beside a range")
+			return addrs, workload.Errorf(workload.Invalid, "%s contains no address", arg).Hint("add an address column, or give an address range and pass the list of MACs to --miner-places")
 		}
 		for addr := range list.ByAddress { // Targets sorts the addresses.
 			targets = append(targets, addr.String())

@@ -56,7 +56,7 @@ func parseCurtailTarget(to string) (control.Order, error) {
 	}
 	var watts int64
 	if n, err := fmt.Sscanf(to, "%dW", &watts); n != 1 || err != nil || watts <= 0 || to != fmt.Sprintf("%dW", watts) {
-		return control.Order{}, cli.Usagef("--to %q is not sleep, wake or watts such as 2500W", to)
+		return control.Order{}, cli.Usagef("invalid --to %q: must be sleep, wake or watts such as 2500W", to)
 	}
 	return control.Order{Power: watts}, nil
 }
@@ -110,7 +110,7 @@ func (m *MinerFlags) scanMiners(ctx context.Context, args []string) (list []*con
 		return nil, nil, err
 	}
 	if len(named.all) == 0 {
-		return nil, nil, cli.Usagef("no miner is named").Hint("give an address, a range or a CSV file")
+		return nil, nil, cli.Usagef("no miner specified").Hint("give an address, a range or a CSV file")
 	}
 	ports, logins, err := m.Parse()
 	if err != nil {

@@ -55,7 +55,7 @@ func emulateMinerCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			if len(list) > 1 && ports != "" {
-				return cli.Usagef("--miner-ports names the ports of one device, and %d are emulated", len(list))
+				return cli.Usagef("--miner-ports applies to one device, but %d are emulated", len(list))
 			}
 			return runEmulator(cmd.Context(), a, list, names, listen, wanted, faults, format)
 		},

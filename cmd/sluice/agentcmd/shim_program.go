@@ -20,7 +20,7 @@ func chooseShimProgram(self string, log *slog.Logger) string {
 	}
 	here, ok := debug.ReadBuildInfo()
 	if !ok || buildIdentity(here) != buildIdentity(there) {
-		log.Warn("the program beside this one is of another build, and starts no jobs", "program", beside)
+		log.Warn("the companion binary is from a different build and is not used to start jobs", "program", beside)
 		return self
 	}
 	return beside

@@ -25,7 +25,7 @@ func parseSimulatedModels(specs []string) ([]sim.Model, error) {
 		n, err := strconv.Atoi(count)
 		m, known := KnownModels[name]
 		if !ok || err != nil || n < 1 || n > 512 || !known {
-			return nil, cli.Usagef("--sim %q is not COUNTxMODEL with a model of RTX 3080, RTX 3070, V100, S19j Pro", s)
+			return nil, cli.Usagef("invalid --sim %q: must be COUNTxMODEL, where MODEL is one of RTX 3080, RTX 3070, V100, S19j Pro", s)
 		}
 		m.Count = n
 		out = append(out, m)

@@ -73,7 +73,7 @@ func (o *controlFlags) newSession(a *command.App) (*control.Session, error) {
 		_, address, _ := strings.Cut(url, "://")
 		address, _, _ = strings.Cut(cmp.Or(address, url), "/")
 		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" || strings.ContainsAny(url, " \t") {
-			return nil, workload.Errorf(workload.Invalid, "--pool %q is not an address of a pool", url).Hint("write stratum+tcp://HOST:PORT")
+			return nil, workload.Errorf(workload.Invalid, "--pool %q is not a valid pool URL", url).Hint("write stratum+tcp://HOST:PORT")
 		}
 		if p := (control.PoolSetting{URL: url, User: o.worker, Password: o.password}); !slices.Contains(s.Pools, p) {
 			s.Pools = append(s.Pools, p)

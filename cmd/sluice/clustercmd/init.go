@@ -265,7 +265,7 @@ func (n *clusterAnswers) setUpMachine(ctx context.Context, a *command.App) error
 		return err
 	}
 	if err := n.machine.SaveReceipt(c, tokens); err != nil {
-		a.Warn("warning: a repeat will not print the tokens again: %v", err)
+		a.Warn("warning: cannot save the tokens, so running this command again will not print them: %v", err)
 	}
 	return n.finish(ctx, a, c.RunsEtcd(), tokens)
 }

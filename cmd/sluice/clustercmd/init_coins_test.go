@@ -41,7 +41,7 @@ func TestRigTakesAnyCoinOfItsSource(t *testing.T) {
 			t.Errorf("%s: got %v, want a usage error with %q", coin, err, want)
 		}
 	}
-	refuses("BEAM", "no installed miner of this rig computes beamhashiii")
+	refuses("BEAM", "installed miner of this rig supports beamhashiii")
 	refuses("RVM", "not one of the known coins")
 	mirror.Close()
 	refuses("QUAI", "whattomine gave no algorithm")

@@ -205,7 +205,7 @@ func (r *rigAnswers) probeASICs(ctx context.Context) error {
 		}
 	}
 	if len(r.asics) == 0 {
-		return workload.Errorf(workload.NotFound, "no ASIC answers at %s", cli.Clean(r.miners)).Hint("sluice agent probe shows what does")
+		return workload.Errorf(workload.NotFound, "no ASIC answers at %s", cli.Clean(r.miners)).Hint("scan for ASICs with sluice agent probe")
 	}
 	return nil
 }
@@ -265,7 +265,7 @@ func checkLoginWord(word string) error {
 	}
 	logins, err := control.ParseLogins("antminer root " + word)
 	if err != nil || logins[0].Login.Password != word {
-		return cli.Usagef("a typed login cannot contain spaces, begin with # or stand in quotes").Hint("put it in quotes in a file, and give that file to --miner-logins")
+		return cli.Usagef("a login typed at the prompt cannot contain spaces, begin with # or be quoted").Hint("put the quoted login in a file, and give that file to --miner-logins")
 	}
 	return nil
 }

@@ -124,7 +124,7 @@ func (r *rigAnswers) setPowerPrice(currency string, currencyGiven bool) error {
 		return err
 	}
 	if currencyGiven && priceCurrency != currency {
-		return cli.Usagef("the price is in %s, and --currency says %s", priceCurrency, currency)
+		return cli.Usagef("the price is in %s, but --currency is %s", priceCurrency, currency)
 	}
 	r.currency, r.doc.PowerPrice = priceCurrency, config.Amount{Micro: micro, Currency: priceCurrency}
 	return nil
@@ -264,7 +264,7 @@ func (r *rigAnswers) checkPool(pool config.RigPool) error {
 		return err
 	}
 	if algorithm := pool.CoinAlgorithm(); !r.supportsAlgorithm(algorithm) {
-		return cli.Usagef("no ASIC and no installed miner of this rig computes %s, which %s needs", algorithm, pool.Coin).
+		return cli.Usagef("no ASIC or installed miner of this rig supports %s, which %s needs", algorithm, pool.Coin).
 			Hint("coins for these devices: %s", r.minableCoins())
 	}
 	return nil

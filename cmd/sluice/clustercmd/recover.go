@@ -77,7 +77,7 @@ func finishRestore(a *command.App, restore scheduler.Restore, result scheduler.R
 	} else if installed {
 		units, err := machine.MakeSoleServer(in, time.Now())
 		if err != nil {
-			return workload.Errorf(workload.KindOf(err), "the cluster is restored, but the machine's settings are as before: %w", err).Hint("fix that, then: sluice cluster recover")
+			return workload.Errorf(workload.KindOf(err), "the cluster is restored, but this machine's settings were not updated: %w", err).Hint("fix the cause, then: sluice cluster recover")
 		}
 		next = "systemctl restart " + strings.Join(units, " ")
 		if exports := saveContext(a, ca.Cluster, in.Addresses[0], caDir, token); exports != "" {

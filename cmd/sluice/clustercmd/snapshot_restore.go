@@ -89,12 +89,12 @@ func (o restoreRequest) intoDirectory(cmd *cobra.Command, a *command.App, addres
 			o.Raft = in.Raft
 		}
 		if o.ID != in.ID {
-			return cli.Usagef("--id is %s, and %s calls this server %s", cli.Clean(o.ID), setup.ServerSettings, in.ID)
+			return cli.Usagef("--id is %s, but %s calls this server %s", cli.Clean(o.ID), setup.ServerSettings, in.ID)
 		}
 		o.CADir, o.EtcdLater = cmp.Or(o.CADir, in.CADir), in.Etcd && len(o.Etcd.Endpoints) == 0
 	}
 	if !workload.ValidName(o.ID) {
-		return cli.Usagef("--id %q is not a name of a-z, 0-9 and hyphen", o.ID)
+		return cli.Usagef("invalid --id %q: use lower-case letters, digits or hyphens", o.ID)
 	}
 	id, err := identity.ClusterIDIn(cmp.Or(o.CADir, filepath.Join(o.Dir, "ca")))
 	if err != nil {

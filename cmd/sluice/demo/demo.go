@@ -110,7 +110,7 @@ func (o *options) validateAndSetDefaults(flagGiven func(string) bool) error {
 	case o.nodes < 0 || o.gpus < 0 || o.asics < 0:
 		return cli.Usagef("--nodes, --gpus-per-node and --asics must not be negative")
 	case o.nodes*o.gpus+o.asics > 512:
-		return cli.Usagef("%d simulated devices are too many for one machine: each mining one has a process; at most 512", o.nodes*o.gpus+o.asics)
+		return cli.Usagef("too many simulated devices: %d; the limit is 512, because each mining device runs a process", o.nodes*o.gpus+o.asics)
 	case o.speed < 1 || o.speed > 100_000:
 		return cli.Usagef("--speed %d is not between 1 and 100000", o.speed)
 	}
@@ -331,7 +331,7 @@ func (d *cluster) useRecordedPrices(docs []config.Document, name, file, column s
 	}
 	if s.Currency != "" && s.Currency != f.Currency {
 		if d.o.fx == "" {
-			return nil, workload.Errorf(workload.Invalid, "%s: column %q is in %s, and the demo counts in %s", file, s.Column, s.Currency, f.Currency).
+			return nil, workload.Errorf(workload.Invalid, "%s: column %q is in %s, but the demo's currency is %s", file, s.Column, s.Currency, f.Currency).
 				Hint("give the price of 1 %s in %s, for example --fx 1.08", s.Currency, f.Currency)
 		}
 		rate := config.Feed{Sources: []config.FeedSource{{Value: d.o.fx}}, Currency: f.Currency}

@@ -125,7 +125,7 @@ func (d *cluster) submitArrivals(ctx context.Context, from, until workload.Insta
 			_, _, err = d.server.Propose(ctx, state.Command{Actor: storyActor, Submit: &state.JobSubmitted{Spec: spec, YAML: text}})
 		}
 		if err != nil && ctx.Err() == nil {
-			d.log.Warn("a job of the story was not submitted", "job", a.name, "err", err)
+			d.log.Warn("cannot submit a demo job", "job", a.name, "err", err)
 		}
 	}
 }

@@ -143,7 +143,7 @@ func checkContainment(c doctor.Checkup, mechanism string) {
 	case shim.ContainFreezer:
 		c.Warn("this machine", "boot with the unified cgroup hierarchy", "only the older cgroup freezer can be used for workloads")
 	default:
-		c.Warn("this machine", "run the agent where it may make cgroups, as the packaged units do: docs/admin/install.md", "this user cannot create cgroups, so only its process group contains a workload")
+		c.Warn("this machine", "run the agent where it may make cgroups, as the packaged units do: docs/admin/install.md", "this user cannot create cgroups, so a workload is confined only by its process group")
 	}
 }
 

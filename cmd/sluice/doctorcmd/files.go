@@ -106,13 +106,13 @@ func checkServerFiles(c doctor.Checkup, settingsFile, accountName string) {
 		return // This machine has no packaged server.
 	}
 	if err != nil {
-		c.Warn("settings", "run it as root", "cannot be read: %s", err)
+		c.Warn("settings", "run sluice doctor as root", "cannot be read: %s", err)
 		return
 	}
 	defer f.Close()
 	w, err := lookupAccount(accountName)
 	if err != nil {
-		c.Warn("settings", "systemd-sysusers sluice.conf: docs/admin/manual-install.md#the-programs", "there is no account %s, under which the unit runs", accountName)
+		c.Warn("settings", "systemd-sysusers sluice.conf: docs/admin/manual-install.md#the-programs", "the systemd unit's account %s does not exist", accountName)
 		return
 	}
 	seen, bad := 0, 0
@@ -136,14 +136,14 @@ func checkServerFiles(c doctor.Checkup, settingsFile, accountName string) {
 			c.Fail("settings", "create the file, or correct "+settingsFile, "%s names %s, which is not there", key, value)
 		case err != nil:
 			bad++
-			c.Warn("settings", "run it as root", "%s: %s", key, err)
+			c.Warn("settings", "run sluice doctor as root", "%s: %s", key, err)
 		case at != "":
 			bad++
 			c.Fail("settings", suggestAccessFix(at, filepath.Clean(value), accountName, write), "the account %s cannot %s %s, which %s names, because of the permissions of %s", accountName, word, value, key, at)
 		}
 	}
 	if err := lines.Err(); err != nil {
-		c.Warn("settings", "write it again", "%s cannot be read to its end: %s", settingsFile, err)
+		c.Warn("settings", "rewrite the file", "cannot read all of %s: %s", settingsFile, err)
 	} else if bad == 0 && seen > 0 {
 		c.OK("settings", "the account %s can use the %s that %s names", accountName, display.Count(int64(seen), "file"), settingsFile)
 	}

@@ -26,7 +26,7 @@ func checkNodeCertificate(c doctor.Checkup, dir string, now time.Time) {
 	case left <= 0:
 		c.Fail("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent; if it was shut out: sluice token node "+name, "the certificate of %s expired %s ago", name, display.Duration(-left.Milliseconds()))
 	case left < doctor.CertificateWarn:
-		c.Warn("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent", "that of %s ends in %s", name, display.Duration(left.Milliseconds()))
+		c.Warn("certificate", "check that the node reaches a server, which renews the certificate: journalctl -u sluice-agent", "the certificate of %s expires in %s", name, display.Duration(left.Milliseconds()))
 	default:
 		c.OK("certificate", "the certificate of %s is valid for %s", name, display.Duration(left.Milliseconds()))
 	}

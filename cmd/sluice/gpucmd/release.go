@@ -85,7 +85,7 @@ func listQuarantinedDevices(ctx context.Context, fleet *place.Fleet, g *deviceSe
 	held := slices.DeleteFunc(devices, func(d *sluicev1.Gpu) bool { return d.GetHealth() != string(workload.InQuarantine) })
 	for _, s := range g.scopes {
 		if !slices.ContainsFunc(held, func(d *sluicev1.Gpu) bool { return s.Includes(doctor.DeviceScope(d)) }) {
-			return nil, workload.Errorf(workload.Conflict, "%s does not wait for service; nothing was released", s.Describe()).
+			return nil, workload.Errorf(workload.Conflict, "%s has no quarantined device; nothing was released", s.Describe()).
 				Hint("sluice incident list shows the devices that need repair; for a parked device, use sluice gpu resume")
 		}
 	}

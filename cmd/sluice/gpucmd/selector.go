@@ -55,7 +55,7 @@ func (g *deviceSelector) checkArgs(cmd *cobra.Command, args []string) error {
 		g.scopes = scopesOfArgs(args)
 		return checkDeviceOrNodeArgs(cmd, args)
 	case len(args) > 0:
-		return cli.Usagef("give devices and nodes, or --site, --hall, --rack and --model")
+		return cli.Usagef("give either devices and nodes, or --site, --hall, --rack and --model")
 	case g.flags.Node != "" && g.flags != config.Scope{Node: g.flags.Node}:
 		return cli.Usagef("--node cannot be combined with --site, --hall, --rack or --model").Hint("name the node alone, or its devices such as %s/0", g.flags.Node)
 	}
@@ -154,7 +154,7 @@ func (g *deviceSelector) checkKind(ctx context.Context, fleet *place.Fleet) erro
 	all, err := fleet.Devices(ctx)
 	for _, d := range all {
 		if g.includes(d) && !g.kind.includes(d) {
-			return workload.Errorf(workload.Conflict, "%s is no %s, but the override would affect it too", d.GetId(), strings.ToUpper(string(g.kind))).
+			return workload.Errorf(workload.Conflict, "%s is not of kind %s, but the override would affect it too", d.GetId(), strings.ToUpper(string(g.kind))).
 				Hint("narrow the selection with --model, --hall or --rack")
 		}
 	}

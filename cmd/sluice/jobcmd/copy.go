@@ -54,7 +54,7 @@ func (o copyOptions) copy(ctx context.Context, a *command.App, source, destinati
 	case download == upload || source == "" || destination == "":
 		return cli.Usagef("sluice job cp: one side must be JOB:PATH, and the other a path on this machine").Hint("sluice job cp JOB:out/model.pt .")
 	case upload && o.checkpoint:
-		return cli.Usagef("sluice job cp: --checkpoint copies only from a job").Hint("leave it out")
+		return cli.Usagef("sluice job cp: --checkpoint copies only from a job").Hint("omit --checkpoint")
 	}
 	c, err := a.Connect()
 	if err != nil {

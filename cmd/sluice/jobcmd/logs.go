@@ -158,7 +158,7 @@ func CopyLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest)
 	defer out.EndLine()
 	return c.ReadLog(ctx, req, func(chunk *sluicev1.JobLogsResponse) (err error) {
 		if chunk.GetNode() != req.GetNode() {
-			return workload.Errorf(workload.Invalid, "--node: this server reads only a job's first node").Hint("upgrade it: sluice cluster status")
+			return workload.Errorf(workload.Invalid, "--node: this server can read logs only from a job's first node").Hint("upgrade the server; see sluice cluster status")
 		}
 		if !a.HumanReadable() {
 			_, err = a.Out.Write(append(wire.JSON(chunk), '\n'))

@@ -286,7 +286,7 @@ func arrayKeys(flag string) (json.RawMessage, error) {
 	indices, limit, limited := strings.Cut(flag, "%")
 	parallel, err := strconv.Atoi(limit)
 	if limited && (err != nil || parallel < 1) {
-		return nil, workload.Errorf(workload.Invalid, "--array: %q is not a number of jobs that run at once", limit).Hint("write --array 0-99%%4")
+		return nil, workload.Errorf(workload.Invalid, "--array: invalid limit %q for concurrent jobs", limit).Hint("write --array 0-99%%4")
 	}
 	return json.Marshal(dropEmptyValues(map[string]any{"indices": strings.Split(indices, ","), "parallel": parallel}))
 }

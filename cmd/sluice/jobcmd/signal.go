@@ -52,7 +52,7 @@ func signalCommand(a *command.App) *cobra.Command {
 func sendSignal(ctx context.Context, c *client.Client, req *sluicev1.SignalJobRequest) (*sluicev1.SignalJobResponse, error) {
 	resp, err := c.SignalJob(ctx, req)
 	if err == nil && resp.GetReached() == 0 {
-		return resp, workload.Errorf(workload.Conflict, "job %s runs no step of srun that could get the signal", resp.GetId()).
+		return resp, workload.Errorf(workload.Conflict, "job %s has no running srun step to signal", resp.GetId()).
 			Hint("use --to script to signal the batch script, or --to all for every process")
 	}
 	return resp, err

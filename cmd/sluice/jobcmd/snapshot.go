@@ -37,7 +37,7 @@ func listSnapshotFiles(ctx context.Context, dir string, include ...string) ([]co
 	slices.SortFunc(files, func(a, b code.File) int { return cmp.Compare(a.Name, b.Name) })
 	files = slices.CompactFunc(files, func(a, b code.File) bool { return a.Name == b.Name })
 	if size := totalFileSize(files); size > code.MaxBytes || len(files) > code.MaxFiles {
-		return nil, workload.Errorf(workload.Invalid, "%s holds %s in %s, and a snapshot at most %s in %d; the largest parts are %s",
+		return nil, workload.Errorf(workload.Invalid, "%s holds %s in %s, but the snapshot limit is %s in %d files; the largest parts are %s",
 			dir, display.Bytes(size), display.Count(int64(len(files)), "file"), display.Bytes(code.MaxBytes), code.MaxFiles, describeLargestEntries(files)).
 			Hint("list data, weights and environments in .gitignore, and keep them in a directory that the nodes have")
 	}
@@ -51,7 +51,7 @@ func listIncluded(dir, pattern string) ([]code.File, error) {
 		local = relative
 	}
 	if !filepath.IsLocal(local) {
-		return nil, workload.Errorf(workload.Invalid, "--include %s: this lies outside %s", pattern, dir).Hint("copy it into the folder")
+		return nil, workload.Errorf(workload.Invalid, "--include %s: the path is outside %s", pattern, dir).Hint("copy it into the folder")
 	}
 	local = filepath.ToSlash(filepath.Clean(local))
 	names := []string{local}
@@ -108,7 +108,7 @@ func walkFiles(dir, name string) (files []code.File, err error) {
 
 // listWithoutGit lists a whole folder, unless git would have left something out.
 func listWithoutGit(dir string) ([]code.File, error) {
-	missing := workload.Errorf(workload.Invalid, "git is missing, which reads .gitignore for the snapshot").Hint("install git")
+	missing := workload.Errorf(workload.Invalid, "git is missing: the snapshot needs git to read .gitignore").Hint("install git")
 	for above, last := dir, ""; above != last; above, last = filepath.Dir(above), above {
 		if _, err := os.Lstat(filepath.Join(above, ".git")); err == nil {
 			return nil, missing

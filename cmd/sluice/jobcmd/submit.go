@@ -106,7 +106,7 @@ func submitFile(ctx context.Context, a *command.App, file string, args []string,
 func PinImage(ctx context.Context, a *command.App, image string) (string, error) {
 	pinned, err := oci.Login{}.Resolve(ctx, image)
 	if err != nil {
-		return "", workload.Errorf(workload.KindOf(err), "run.image names no digest, and none was found for it: %w", err).
+		return "", workload.Errorf(workload.KindOf(err), "run.image has no digest, and the digest lookup failed: %w", err).
 			Hint("%s; or write the digest, NAME@sha256:..., as docker buildx imagetools inspect %s shows it", workload.NextOf(err), image)
 	}
 	_, digest, _ := strings.Cut(pinned, "@")

@@ -108,7 +108,7 @@ func (o updateOptions) request(given func(flag string) bool) (req *sluicev1.Upda
 		req.PerNode = &o.perNode
 	}
 	if proto.Size(req) == 0 {
-		return nil, "", cli.Usagef("sluice job update: no flag says what to change").Hint(`sluice job update JOB --bid "2 USD/GPU-h"`)
+		return nil, "", cli.Usagef("sluice job update: no change specified").Hint(`sluice job update JOB --bid "2 USD/GPU-h"`)
 	}
 	return req, spec.Value.Currency, nil
 }
@@ -120,7 +120,7 @@ func checkCurrency(ctx context.Context, c *client.Client, currency string) error
 	}
 	list, err := c.ListJobs(ctx, &sluicev1.ListJobsRequest{Limit: 1, Rows: true})
 	if err == nil && list.GetCurrency() != currency {
-		return workload.Errorf(workload.Invalid, "--bid: the bid is in %s, and the cluster counts in %s", currency, list.GetCurrency()).Hint("write it in %s", list.GetCurrency())
+		return workload.Errorf(workload.Invalid, "--bid: the bid is in %s, but the cluster's currency is %s", currency, list.GetCurrency()).Hint("write the bid in %s", list.GetCurrency())
 	}
 	return err
 }

@@ -47,7 +47,7 @@ func waitAndReport(ctx context.Context, a *command.App, id string, limit time.Du
 	jobs, err := awaitAll(ctx, c, id)
 	if err != nil {
 		if limit > 0 && ctx.Err() == context.DeadlineExceeded {
-			return workload.Errorf(workload.Unavailable, "job %s has not ended within %s", id, limit).Hint("it keeps running; sluice job wait %s", id)
+			return workload.Errorf(workload.Unavailable, "job %s has not ended within %s", id, limit).Hint("the job continues; wait again with sluice job wait %s", id)
 		}
 		if errors.Is(err, context.Canceled) {
 			fmt.Fprintf(a.Err, "job %s goes on; sluice job wait %s\n", id, id)

@@ -82,7 +82,7 @@ func runBenchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 	}
 	if agent.AgentRuns(b.dir) {
 		return workload.Errorf(workload.Conflict, "the agent of %s is running, and may be using the device", b.dir).
-			Hint("a running agent measures by itself: `sluice agent devices`; or stop it first")
+			Hint("stop the agent first, or see its own benchmarks with `sluice agent devices`")
 	}
 	order, cuda, err := buildBenchmarkOrder(a, b)
 	if err != nil {
@@ -147,7 +147,7 @@ func buildBenchmarkOrder(a *command.App, b benchmarkFlags) (order workload.MineO
 		return order, false, err
 	}
 	if !slices.Contains(d.Miner.Algorithms, b.algorithm) {
-		return order, false, workload.Errorf(workload.Invalid, "miner %s does not support %s", d.Name, b.algorithm).Hint("it knows %s", strings.Join(d.Miner.Algorithms, ", "))
+		return order, false, workload.Errorf(workload.Invalid, "miner %s does not support %s", d.Name, b.algorithm).Hint("use one of: %s", strings.Join(d.Miner.Algorithms, ", "))
 	}
 	order.Miner, order.Version, order.Command = d.Name, d.Miner.Version, CommandLine(d)
 	order.API = d.Miner.API.Order()

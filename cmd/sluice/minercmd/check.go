@@ -41,7 +41,7 @@ func minerCheckCommand(a *command.App) *cobra.Command {
 
 func checkMiner(a *command.App, file, name, replyFile string) error {
 	if file == "" {
-		return cli.Usagef("no file").Hint("give -f FILE with the Miner document")
+		return cli.Usagef("no file specified").Hint("give -f FILE with the Miner document")
 	}
 	d, err := readMiner(a, file, name)
 	if err != nil {

@@ -29,7 +29,7 @@ func minerSerialCommand(a *command.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if port == "" {
 				if port = os.Getenv(serial.PortEnv); port == "" {
-					return cli.Usagef("no port").Hint("give --port PATH; a workload of the agent finds it in %s", serial.PortEnv)
+					return cli.Usagef("no serial port specified").Hint("give --port PATH; a workload of the agent finds it in %s", serial.PortEnv)
 				}
 			}
 			var err error

@@ -167,7 +167,7 @@ func awaitNodes(ctx context.Context, a *command.App, c *client.Client, names []s
 			m := nodes[name].GetMaintenance()
 			if m.GetState() == string(workload.StepFailed) {
 				return workload.Errorf(workload.Conflict, "the maintenance of %s failed: %s", name, cli.Clean(m.GetText())).
-					Hint("repair it, then drain it again or resume it; the waiting nodes then continue")
+					Hint("repair the node, then drain it again or resume it; the waiting nodes then continue")
 			}
 			if text := describeMaintenance(a, m); lastPrinted[name] != text {
 				lastPrinted[name] = text

@@ -16,7 +16,7 @@ func selectNodes(a *command.App, cmd *cobra.Command, args []string, where config
 		return parseNodeNames(cmd, args)
 	}
 	if len(args) > 0 {
-		return nil, cli.Usagef("give nodes, or --site, --hall and --rack")
+		return nil, cli.Usagef("give either nodes, or --site, --hall and --rack")
 	}
 	c, err := a.Connect()
 	if err != nil {

@@ -202,7 +202,7 @@ func (f *Fleet) Complete(ctx context.Context, s config.Scope) (config.Scope, err
 	}
 	places := slices.SortedFunc(maps.Keys(found), func(a, b config.Scope) int { return strings.Compare(Arguments(a), Arguments(b)) })
 	if len(places) > 1 {
-		return s, cli.Usagef("%s names %s", Arguments(named), display.Count(int64(len(places)), "place")).Hint("say which: %s", choices(places))
+		return s, cli.Usagef("%s is ambiguous: it matches %s", Arguments(named), display.Count(int64(len(places)), "place")).Hint("choose one: %s", choices(places))
 	}
 	s.Site, s.Hall = places[0].Site, places[0].Hall
 	return s, nil

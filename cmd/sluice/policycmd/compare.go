@@ -101,7 +101,7 @@ func runComparison(a *command.App, cmd *cobra.Command, req *sluicev1.ComparePoli
 		return err
 	}
 	if req.GetDemand() != nil && m.GetDemand() == nil {
-		return workload.Errorf(workload.Conflict, "the server is older than this program, and does not support --demand").Hint("upgrade it")
+		return workload.Errorf(workload.Conflict, "the server is older than this program, and does not support --demand").Hint("upgrade the server")
 	}
 	if a.View.Format == "csv" {
 		return sheet.WriteCSV(a.Out, comparisonCells(m))

@@ -73,7 +73,7 @@ func listCalendarDays(a *command.App, source, zone string, begin, end time.Time)
 	}
 	for _, e := range entries {
 		if zone == "" && strings.Contains(string(e.Day), " ") {
-			return nil, cli.Usagef("%s has events with hours: --zone is missing", output.FileName(source)).Hint("give the site's time zone, such as --zone Europe/Berlin")
+			return nil, cli.Usagef("%s has events with a time of day: --zone is missing", output.FileName(source)).Hint("give the site's time zone, such as --zone Europe/Berlin")
 		}
 	}
 	return entries, nil

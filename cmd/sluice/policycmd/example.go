@@ -82,7 +82,7 @@ func ExampleText(name string) ([]byte, error) {
 			}
 		}
 		if len(found) > 1 {
-			return nil, cli.Usagef("%q could be %s", name, strings.Join(found, " or "))
+			return nil, cli.Usagef("%q is ambiguous: could be %s", name, strings.Join(found, " or "))
 		}
 		if len(found) == 1 {
 			return examples.Files.ReadFile(found[0])

@@ -81,7 +81,7 @@ func (f FileFlags) Read(a *command.App, cmd *cobra.Command) ([]Source, error) {
 		return nil, cli.Usagef("%s: -f FILE is missing", cmd.CommandPath()).Hint("%s -f FILE", cmd.CommandPath())
 	}
 	if first := slices.Index(f.Names, "-"); first >= 0 && slices.Contains(f.Names[first+1:], "-") {
-		return nil, cli.Usagef("%s: standard input can be read once, not twice", cmd.CommandPath())
+		return nil, cli.Usagef("%s: standard input can be read only once", cmd.CommandPath())
 	}
 	var sources []Source
 	for _, name := range f.Names {

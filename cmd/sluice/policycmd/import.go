@@ -64,7 +64,7 @@ func importTariff(a *command.App, file string, flags importFlags) error {
 		return err
 	}
 	if flags.currency == "" && rate.Country() != "USA" {
-		return cli.Usagef("%s: the rate is from %s, and names no currency", file, rate.Country()).Hint("give its code with --currency")
+		return cli.Usagef("%s: the rate is from %s and has no currency", file, rate.Country()).Hint("give the currency code with --currency")
 	}
 	document, notes, err := rate.Convert(flags.name, currency)
 	if err != nil {

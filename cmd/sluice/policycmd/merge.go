@@ -77,7 +77,7 @@ func (j *mergedFile) addSource(s *Source) error {
 		}
 		docs, err := config.Parse(s.File, []byte(p.text))
 		if err != nil { // The whole file parsed above, so the split must have cut through a value.
-			return workload.Errorf(workload.Invalid, "%s:%d: a line of --- is inside a value", s.File, p.line).Hint("indent the lines of the value")
+			return workload.Errorf(workload.Invalid, "%s:%d: the document separator --- is inside a value", s.File, p.line).Hint("indent the lines of the value")
 		}
 		isRig := config.HasRig([]byte(p.text))
 		allDuplicates := true // This stays true if every document of the excerpt was already added.

@@ -239,7 +239,7 @@ func requestPlan(ctx context.Context, a *command.App, c *client.Client, e Edit) 
 	p, err := c.PlanPolicy(ctx, &sluicev1.PlanPolicyRequest{Document: e.Document, File: e.File, Delete: e.delete, Prune: e.from.prune})
 	progress.Stop()
 	if err == nil && e.from.prune && !p.GetPruned() {
-		return nil, workload.Errorf(workload.Conflict, "the server is older than this program, and cannot prune").Hint("upgrade it, or use sluice policy delete")
+		return nil, workload.Errorf(workload.Conflict, "the server is older than this program, and cannot prune").Hint("upgrade the server, or use sluice policy delete")
 	}
 	return p, e.Relocate(err)
 }

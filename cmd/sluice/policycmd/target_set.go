@@ -196,7 +196,7 @@ func (t targetFlags) addGlidePath(ctx context.Context, a *command.App, name stri
 	today := time.UnixMilli(status.GetMarketMs()).In(config.Zone(zone)).Format(time.DateOnly)
 	first := cmp.Or(t.from, today)
 	if t.by <= max(first, today) {
-		return 0, cli.Usagef("--by %s is not after %s", t.by, max(first, today)).Hint("name a later day, or leave --by out for a target that counts at once")
+		return 0, cli.Usagef("--by %s is not after %s", t.by, max(first, today)).Hint("give a later day, or omit --by for a target that applies immediately")
 	}
 	target.Glide = []config.GlidePoint{{Date: config.Date(first), Min: *start}, {Date: config.Date(t.by), Min: *target.Min}}
 	target.Min = nil

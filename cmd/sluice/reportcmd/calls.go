@@ -100,7 +100,7 @@ func reportCallCommand(a *command.App) *cobra.Command {
 		Args:    command.Arguments("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if every%time.Minute != 0 || !slices.Contains([]time.Duration{1, 5, 15, 30, 60}, every/time.Minute) {
-				return cli.Usagef("--every: a row lasts 1m, 5m, 15m, 30m or 1h")
+				return cli.Usagef("--every: must be 1m, 5m, 15m, 30m or 1h")
 			}
 			if a.View.Format == "xlsx" {
 				return cli.Usagef("a proof is CSV only, because its signature covers the exact file").Hint("leave -o out; spreadsheets open the file")
@@ -134,7 +134,7 @@ func showQuarterHours(ctx context.Context, a *command.App, query *sluicev1.GetBo
 	req := &sluicev1.GetQuartersRequest{From: query.GetFrom(), To: query.GetTo(), Halls: slices.Contains(query.GetBy(), "hall")}
 	for _, key := range query.GetBy() {
 		if !slices.Contains([]string{"quarter", "site", "hall"}, key) {
-			return cli.Usagef("--by: quarters are kept by site and hall, not by %.40q", key).Hint(hint)
+			return cli.Usagef("--by: quarter-hours can be grouped by site and hall, not by %.40q", key).Hint(hint)
 		}
 	}
 	for _, where := range query.GetWhere() {

@@ -65,7 +65,7 @@ func paymentImportCommand(a *command.App) *cobra.Command {
 				return cli.Usagef("%v", err)
 			}
 			if len(data) > maxImportSize {
-				return cli.Usagef("%s is longer than %d MiB", args[0], maxImportSize>>20).Hint("export fewer months at once")
+				return cli.Usagef("%s is larger than %d MiB", args[0], maxImportSize>>20).Hint("export fewer months at once")
 			}
 			req.File, req.Data = filepath.Base(args[0]), data
 			c, err := a.Connect()

@@ -222,13 +222,13 @@ func printBooksNotes(a *command.App, m *sluicev1.Books) {
 		a.Warn("%s of %s kWh estimated: they were not measured", workload.Decimal(t.GetEstimatedWh()*1000, 2), workload.Decimal(t.GetWh()*1000, 2))
 	}
 	if m.GetTotal().GetInternalRevenue() != 0 {
-		a.Warn("internal revenue is transfer prices, which no customer pays; billing: customer in a Tenant says that it pays")
+		a.Warn("internal revenue is at transfer prices, which no customer pays; set billing: customer in each Tenant that pays")
 	}
 	if ms := m.GetUnknownMs(); ms > 0 {
 		a.Warn("unknown: %s", describeUnobservedHours(ms))
 	}
 	if later := m.GetLater(); later.GetNet() != 0 {
-		a.Warn("as closed; later corrections change the net of these months by %s %s: --known shows them as they are known now", workload.Decimal(later.GetNet(), 2), cli.Clean(m.GetCurrency()))
+		a.Warn("figures are as closed; later corrections change the net of these months by %s %s: use --known to include them", workload.Decimal(later.GetNet(), 2), cli.Clean(m.GetCurrency()))
 	}
 	if m.GetCoarse() {
 		a.Warn("the server is still reading the history: until it is done, older rows lack hall, model, person and job")

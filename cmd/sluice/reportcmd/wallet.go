@@ -206,7 +206,7 @@ func signWallets(a *command.App, set *config.Set, f walletSignFlags) error {
 		}
 	}
 	if paid == 0 {
-		return workload.Errorf(workload.NotFound, "no pool pays to a wallet").Hint("a signature is for wallet and pools together: give sign the whole policy, as sluice policy get -o yaml prints it")
+		return workload.Errorf(workload.NotFound, "no pool pays to a wallet").Hint("pass the whole policy, from sluice policy get -o yaml: a signature covers a wallet and its pools")
 	}
 	if len(docs) == 0 {
 		fmt.Fprintln(a.Err, "every wallet that is paid is signed already")
@@ -238,11 +238,11 @@ func clusterWithKey(set *config.Set, key ed25519.PrivateKey, f walletSignFlags) 
 			return nil, err
 		}
 		if payout.Public(old) != c.Payout.Key {
-			return nil, cli.Usagef("--old-key: %s holds %s, and the policy names %s", f.oldKey, payout.Public(old), c.Payout.Key)
+			return nil, cli.Usagef("--old-key: %s holds %s, but the policy's payout key is %s", f.oldKey, payout.Public(old), c.Payout.Key)
 		}
 		next.Before = append([]config.PayoutKey{config.PayoutKey(payout.SignSuccessor(old, next.Key))}, c.Payout.Before...)
 	case c.Payout != nil && !f.oldKeyLost:
-		return nil, cli.Usagef("--key: %s holds %s, and the policy names %s", f.key, next.Key, c.Payout.Key).Hint("to change the key, give the old key with --old-key, or --lost if it is lost")
+		return nil, cli.Usagef("--key: %s holds %s, but the policy's payout key is %s", f.key, next.Key, c.Payout.Key).Hint("to change the key, give the old key with --old-key, or --lost if it is lost")
 	}
 	c.Payout = &next
 	return &config.Document{Kind: config.KindCluster, Name: config.ClusterName, Cluster: &c}, nil

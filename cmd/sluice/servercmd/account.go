@@ -19,5 +19,5 @@ func withOwnerHint(err error) error {
 	if u, e := user.Current(); e == nil {
 		name = u.Username
 	}
-	return workload.Errorf(workload.Denied, "%w", err).Hint("the server runs as %s: chown -R %s %s, and let that account into the directories above", name, name, at.Path)
+	return workload.Errorf(workload.Denied, "%w", err).Hint("the server runs as %s: chown -R %s %s, and give that account access to the parent directories", name, name, at.Path)
 }

@@ -118,10 +118,10 @@ func (m Machine) Move(ctx context.Context, all []Server, newEtcd bool, now time.
 			return nil, err
 		}
 	case len(agent) == 0:
-		return nil, workload.Errorf(workload.NotFound, "this machine has the settings of neither a server nor a node").
-			Hint("a server that was started by hand moves by starting with its new addresses, and with --join naming another server")
+		return nil, workload.Errorf(workload.NotFound, "no server or node settings found on this machine").
+			Hint("to move a manually started server, restart it with its new addresses and with --join set to another server")
 	case newEtcd:
-		return nil, workload.Errorf(workload.Invalid, "--new-etcd is for a server, and this machine is a node")
+		return nil, workload.Errorf(workload.Invalid, "--new-etcd applies only to a server, but this machine is a node")
 	}
 	if len(agent) > 0 && agent["SLUICE_SERVERS"] != Addresses(all) {
 		settings, err := m.replaceSettings(AgentSettings, setting{"SLUICE_SERVERS", Addresses(all)})
@@ -136,7 +136,7 @@ func (m Machine) Move(ctx context.Context, all []Server, newEtcd bool, now time.
 func (m Machine) moveServer(ctx context.Context, in Installed, all []Server, newEtcd bool, now time.Time) (files []file, units []string, err error) {
 	at := slices.IndexFunc(all, func(s Server) bool { return s.ID == in.ID })
 	if at < 0 {
-		return nil, nil, workload.Errorf(workload.Invalid, "this machine is server %s, and the list names %s", in.ID, strings.Join(IDs(all), ", ")).Hint("write each as NAME=HOST")
+		return nil, nil, workload.Errorf(workload.Invalid, "this machine is server %s, but the list has only %s", in.ID, strings.Join(IDs(all), ", ")).Hint("write each server as NAME=HOST")
 	}
 	me, others := all[at], slices.Delete(slices.Clone(all), at, at+1)
 	ca, err := identity.LoadCA(in.CADir)
@@ -147,8 +147,8 @@ func (m Machine) moveServer(ctx context.Context, in Installed, all []Server, new
 	switch own := m.ownsEtcd(ca, in.set); {
 	case in.SharesEmbeddedEtcd(): // Its members follow the servers.
 	case newEtcd && in.Etcd && !own:
-		return nil, nil, workload.Errorf(workload.Invalid, "--new-etcd is for the etcd that was set up beside the servers, and this cluster uses another").
-			Hint("SLUICE_ETCD_ENDPOINTS in %s names it", ServerSettings)
+		return nil, nil, workload.Errorf(workload.Invalid, "--new-etcd applies only to an etcd that Sluice set up, but this cluster uses another").
+			Hint("see SLUICE_ETCD_ENDPOINTS in %s", ServerSettings)
 	case newEtcd:
 		if err := m.checkAccounts(true); err != nil {
 			return nil, nil, err
@@ -159,7 +159,7 @@ func (m Machine) moveServer(ctx context.Context, in Installed, all []Server, new
 		var seat etcdStart
 		var fresh bool
 		if seat, fresh, err = m.joinEtcd(ctx, ca, me, append(slices.Clone(others), me)); errors.Is(err, etcd.ErrNoMajority) {
-			return nil, nil, workload.Errorf(workload.Unavailable, "no etcd with a majority answers at these addresses; nothing was changed").
+			return nil, nil, workload.Errorf(workload.Unavailable, "no etcd with a quorum answers at these addresses; nothing was changed").
 				Hint("start etcd on the other servers; where most servers have moved, add --new-etcd on the first, and move the others after it")
 		}
 		if fresh {

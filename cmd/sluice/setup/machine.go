@@ -78,7 +78,7 @@ func (m Machine) checkAccounts(etcd bool) error {
 }
 
 func noAccount(name string) error {
-	e := workload.Errorf(workload.NotFound, "there is no account %s on this machine, under which the unit runs", name)
+	e := workload.Errorf(workload.NotFound, "the systemd unit's account %s does not exist on this machine", name)
 	if name == etcdAccount {
 		return e.Hint("apt install etcd-server; or name an etcd that you have: --etcd https://HOST:2379")
 	}

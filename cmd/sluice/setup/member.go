@@ -21,14 +21,14 @@ func (m Machine) ReplaceEtcd(ctx context.Context, all []Server, first bool, now 
 		return err
 	}
 	if !ok {
-		return workload.Errorf(workload.NotFound, "this machine has no server's settings in %s", ServerSettings).Hint("run the command on the server whose member of etcd is lost")
+		return workload.Errorf(workload.NotFound, "no server settings found in %s", ServerSettings).Hint("run the command on the server whose etcd member is lost")
 	}
 	ca, err := identity.LoadCA(in.CADir)
 	if err != nil {
 		return err
 	}
 	if !m.ownsEtcd(ca, in.set) {
-		return workload.Errorf(workload.Invalid, "this server uses no etcd that Sluice has set up").Hint("repair that etcd by its own manual; the leader fills an empty one")
+		return workload.Errorf(workload.Invalid, "this server does not use an etcd that Sluice set up").Hint("repair your etcd by its own documentation; the leader repopulates an empty etcd")
 	}
 	if len(all) == 0 {
 		all = in.knownServers()
@@ -46,7 +46,7 @@ func (m Machine) ReplaceEtcd(ctx context.Context, all []Server, first bool, now 
 	default:
 		start, _, err = m.joinEtcdAs(ctx, ca, in.Server, others, true)
 		if errors.Is(err, etcd.ErrNoMajority) {
-			return workload.Errorf(workload.Unavailable, "no etcd with a majority answers on the other servers; nothing was changed").
+			return workload.Errorf(workload.Unavailable, "no etcd with a quorum answers on the other servers; nothing was changed").
 				Hint("start etcd there; if most members have lost their data, add --first here, and then replace the others")
 		}
 		if err != nil {
@@ -72,7 +72,7 @@ func checkEtcdIsLost(ctx context.Context, ca *identity.CA, servers []Server) err
 	}
 	for _, s := range servers {
 		if etcd.HasMajority(ctx, clientURL(s), conf) {
-			return workload.Errorf(workload.Conflict, "the etcd at %s works, and --first would begin a second one", s.Host).Hint("leave --first out")
+			return workload.Errorf(workload.Conflict, "the etcd at %s is working; --first would create a second etcd cluster", s.Host).Hint("leave --first out")
 		}
 	}
 	return nil

@@ -65,7 +65,7 @@ func (m Machine) RepeatInit(c Cluster) (Tokens, error) {
 		err = json.Unmarshal(data, &first)
 	}
 	if err != nil {
-		return Tokens{}, workload.Errorf(workload.Invalid, "%s: %w", receiptFile, err).Hint("delete it: it only keeps the first join tokens")
+		return Tokens{}, workload.Errorf(workload.Invalid, "%s: %w", receiptFile, err).Hint("delete the file: it stores only the first join tokens")
 	}
 	if c.Rig == nil && first.Policy != c.Policy {
 		return Tokens{}, errOtherServer("its site, zone, cap or currency was another").Hint("repeat the first answers, and change the policy with sluice policy apply")

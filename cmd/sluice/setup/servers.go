@@ -52,7 +52,7 @@ func Servers(hosts []string) ([]Server, error) {
 			return nil, &HostError{h}
 		}
 		if _, port, err := net.SplitHostPort(h); err == nil && port != "" {
-			return nil, workload.Errorf(workload.Invalid, "%q has a port; servers that are set up this way listen on 7070", h).Hint("SLUICE_GRPC in %s sets another, for a server that is set up by hand", ServerSettings)
+			return nil, workload.Errorf(workload.Invalid, "%q has a port; servers that are set up this way listen on 7070", h).Hint("for another port, set up the server manually and set SLUICE_GRPC in %s", ServerSettings)
 		}
 		if slices.ContainsFunc(list[:i], func(s Server) bool { return s.Host == h }) {
 			return nil, workload.Errorf(workload.Invalid, "%s is named twice", h)

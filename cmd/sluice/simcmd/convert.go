@@ -75,7 +75,7 @@ func checkConvertFlags(a *command.App, cmd *cobra.Command) error {
 		return err
 	}
 	if a.View.Format == "name" {
-		return cli.Usagef("-o name is for lists").Hint("-o csv and -o json have every figure")
+		return cli.Usagef("-o name is supported only for lists").Hint("use -o csv or -o json")
 	}
 	given := func(flag string) bool { return flag != "" && cmd.Flags().Changed(flag) }
 	var missing []string

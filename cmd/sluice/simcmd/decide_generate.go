@@ -30,13 +30,13 @@ func decideGenerateCommand(a *command.App) *cobra.Command {
 		Example: "  sluice decide generate --devices 10000 --seed 1 --jobs 1000 --shape default > problem.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if devices < 1 || devices > maxGeneratedDevices {
-				return cli.Usagef("--devices must be 1 to %d, is %d", maxGeneratedDevices, devices)
+				return cli.Usagef("--devices must be 1 to %d, got %d", maxGeneratedDevices, devices)
 			}
 			if jobs < 0 || jobs > maxGeneratedDevices/10 {
-				return cli.Usagef("--jobs must be 0 to %d, is %d", maxGeneratedDevices/10, jobs)
+				return cli.Usagef("--jobs must be 0 to %d, got %d", maxGeneratedDevices/10, jobs)
 			}
 			if !slices.Contains(solve.Shapes, shape) {
-				e := cli.Usagef("--shape %q is none of %s", shape, strings.Join(solve.Shapes, ", "))
+				e := cli.Usagef("--shape %q is not one of %s", shape, strings.Join(solve.Shapes, ", "))
 				if near := workload.Nearest(shape, solve.Shapes); near != "" {
 					return e.Hint("did you mean --shape %s?", near)
 				}

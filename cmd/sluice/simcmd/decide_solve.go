@@ -25,7 +25,7 @@ func decideSolveCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			if budget < 0 {
-				return cli.Usagef("--budget must be 0 (default) or more units of work, is %d", budget)
+				return cli.Usagef("--budget must be 0 (default) or more units of work, got %d", budget)
 			}
 			p, err := readProblem(a, in)
 			if err != nil {

@@ -38,7 +38,7 @@ func (r *reportFlags) validate(a *command.App) (err error) {
 		return err
 	}
 	if f := a.View.Format; f == "csv" || f == "name" {
-		return cli.Usagef("-o %s is for lists", f).Hint("-o json has every figure, and hours.csv in the folder of --plots has every hour")
+		return cli.Usagef("-o %s is supported only for lists", f).Hint("-o json has every figure, and hours.csv in the folder of --plots has every hour")
 	}
 	if r.noBaselines && r.allRules {
 		return cli.Usagef("--all-rules adds baselines, and --no-baselines turns baselines off").Hint("leave one of them out")

@@ -44,7 +44,7 @@ func (m *Miner) Locate(ctx context.Context, on bool) error {
 	}
 	f, ok := l.(locator)
 	if !ok {
-		return workload.Errorf(workload.Invalid, "%s: Sluice has no light to switch on %s", m.Host, m.Identity.Family)
+		return workload.Errorf(workload.Invalid, "%s: the locator LED is not supported on %s", m.Host, m.Identity.Family)
 	}
 	if err := m.confirm(ctx, false); err != nil {
 		return err

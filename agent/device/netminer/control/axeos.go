@@ -38,7 +38,7 @@ func (a axeOSController) write(ctx context.Context, from, to Settings) error {
 	if needsChange(from.Asleep, to.Asleep) {
 		_, err := a.m.web.request(ctx, http.MethodPost, "/api/system/"+map[bool]string{true: "pause", false: "resume"}[*to.Asleep], nil)
 		if workload.KindOf(err) == workload.NotFound {
-			return workload.Errorf(workload.Denied, "%s cannot pause: AxeOS can from 2.14 on", a.m.Host).Hint("update its firmware, or take it out of --miners")
+			return workload.Errorf(workload.Denied, "%s cannot pause: AxeOS 2.14 or later is required", a.m.Host).Hint("update its firmware, or take it out of --miners")
 		}
 		return err
 	}
@@ -68,7 +68,7 @@ func (a axeOSController) setPools(ctx context.Context, pools []PoolSetting) erro
 		if slots || info.Has("stratumTLS") {
 			one["TLS"] = map[bool]int{true: 1}[usesTLS(p.URL)]
 		} else if usesTLS(p.URL) {
-			return workload.Errorf(workload.Invalid, "%s: this release of AxeOS reaches no pool by TLS", a.m.Host).Hint("update its firmware, or give the pool an endpoint without TLS")
+			return workload.Errorf(workload.Invalid, "%s: this AxeOS version does not support TLS pools", a.m.Host).Hint("update its firmware, or give the pool an endpoint without TLS")
 		}
 		prefix := []string{"stratum", "fallbackStratum"}[i]
 		if slots {

@@ -36,7 +36,7 @@ func (m *Miner) braiinsLogin(ctx context.Context) error {
 		return err
 	}
 	if m.web.token = r.Value.Get("token").Str(); m.web.token == "" {
-		return workload.Errorf(workload.Denied, "%s gives no token", m.Host)
+		return workload.Errorf(workload.Denied, "%s returned no login token", m.Host)
 	}
 	return nil
 }

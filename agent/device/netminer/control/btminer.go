@@ -88,7 +88,7 @@ func cryptECB(key, data []byte, encrypt bool) ([]byte, error) {
 		return nil, workload.Errorf(workload.Internal, "cipher: %w", err)
 	}
 	if len(data) == 0 || len(data)%aes.BlockSize != 0 {
-		return nil, workload.Errorf(workload.Invalid, "%d enciphered bytes are no whole blocks", len(data))
+		return nil, workload.Errorf(workload.Invalid, "encrypted data of %d bytes is not a multiple of the block size", len(data))
 	}
 	out := make([]byte, len(data))
 	for i := 0; i < len(data); i += aes.BlockSize {
@@ -121,7 +121,7 @@ func V2Seal(key [32]byte, plain []byte) (string, error) {
 func V2Open(key [32]byte, text string) ([]byte, error) {
 	data, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(text), ""))
 	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "enciphered reply: %w", err)
+		return nil, workload.Errorf(workload.Invalid, "invalid encrypted reply: %w", err)
 	}
 	plain, err := cryptECB(key[:], data, false)
 	return []byte(strings.TrimRight(string(plain), "\x00")), err
@@ -162,9 +162,9 @@ func (m *Miner) newV2Token(ctx context.Context) (v2Token, error) {
 		m.Remember(tokenFact, token)
 		return token, nil
 	case r.Value.Get("Code").Str() == v2CodeTooManyTokens, msg.Str() == "over max connect":
-		return token, workload.Errorf(workload.Exhausted, "%s gives no more tokens: %s", m.Host, m.v2Reason(r.Value)).Hint("stop other programs that log in to it; its tokens expire within 30 minutes")
+		return token, workload.Errorf(workload.Exhausted, "%s has reached its limit of API tokens: %s", m.Host, m.v2Reason(r.Value)).Hint("stop other programs that log in to it; its tokens expire within 30 minutes")
 	}
-	return token, workload.Errorf(workload.Denied, "%s gives no token: %s", m.Host, m.v2Reason(r.Value)).Hint("switch the API on with the maker's tool, and change the password")
+	return token, workload.Errorf(workload.Denied, "%s returned no API token: %s", m.Host, m.v2Reason(r.Value)).Hint("switch the API on with the maker's tool, and change the password")
 }
 
 func (m *Miner) v2Reason(reply lenient.Value) string {
@@ -217,7 +217,7 @@ func (m *Miner) sendWithV2Token(ctx context.Context, token v2Token, cmd string, 
 			return err
 		}
 		if r, err = lenient.Parse(plain); err != nil {
-			return workload.Errorf(workload.Denied, "%s answers in a cipher that is not ours: the password is wrong", m.Host)
+			return workload.Errorf(workload.Denied, "cannot decrypt the reply of %s: the password is wrong", m.Host)
 		}
 	}
 	const format = "%s refuses %s: %s"
@@ -296,7 +296,7 @@ func (m *Miner) sendV3Command(ctx context.Context, cmd string, param any, encryp
 	case "0":
 		return nil
 	case "-2":
-		return workload.Errorf(workload.NotFound, "%s does not know %s", m.Host, cmd)
+		return workload.Errorf(workload.NotFound, "%s does not support the command %s", m.Host, cmd)
 	default:
 		return workload.Errorf(workload.Denied, "%s refuses %s: code %s %s", m.Host, cmd, code, m.Login.quote(cmp.Or(parse.StringValue(r.Value.Get("msg")), r.Value.Get("desc").Str())))
 	}

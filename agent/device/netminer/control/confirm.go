@@ -56,7 +56,7 @@ func (m *Miner) confirm(ctx context.Context, lowersPower bool) error {
 	case lowersPower || loginDenied: // If the login is refused, the command that follows fails with that error.
 		return nil
 	}
-	return errors.Join(workload.Errorf(workload.Unavailable, "%s does not say which machine it is", m.Host), err)
+	return errors.Join(workload.Errorf(workload.Unavailable, "cannot confirm the identity of miner %s", m.Host), err)
 }
 
 func (m *Miner) queryMAC(ctx context.Context) ([]byte, error) {

@@ -117,7 +117,7 @@ func TestWattsBySteps(t *testing.T) {
 	if _, _, watts, _ := model.Seen(); watts != 2500 {
 		t.Errorf("%d W", watts)
 	}
-	if _, err := m.Apply(t.Context(), control.Order{Power: 900}, minertest.Quick); workload.KindOf(err) != workload.Invalid || !strings.Contains(err.Error(), "least is 1500 W") {
+	if _, err := m.Apply(t.Context(), control.Order{Power: 900}, minertest.Quick); workload.KindOf(err) != workload.Invalid || !strings.Contains(err.Error(), "minimum is 1500 W") {
 		t.Error(err)
 	}
 }

@@ -38,7 +38,7 @@ func (m *Miner) Environment() []string {
 func FromEnvironment(getenv func(string) string) (*Miner, error) {
 	host := getenv(EnvAddr)
 	if _, err := netip.ParseAddr(host); err != nil {
-		return nil, workload.Errorf(workload.Invalid, "%s names no miner", EnvAddr).Hint("the agent sets it for the process that steers a miner")
+		return nil, workload.Errorf(workload.Invalid, "%s contains no miner address", EnvAddr).Hint("let the agent start this process; the agent sets the variable")
 	}
 	ports, err := ParsePorts(getenv(EnvPorts))
 	if err != nil {

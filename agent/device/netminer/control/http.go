@@ -124,7 +124,7 @@ func (w *httpClient) send(ctx context.Context, method, path string, body []byte,
 // makeReply builds a reply from a response whose body may be incomplete.
 func (w *httpClient) makeReply(path string, response *http.Response, data []byte, err error) (httpReply, error) {
 	if len(data) > lenient.MaxBytes {
-		return httpReply{}, workload.Errorf(workload.Invalid, "%s%s answers more than %d bytes", w.base, path, lenient.MaxBytes)
+		return httpReply{}, workload.Errorf(workload.Invalid, "the response from %s%s exceeds %d bytes", w.base, path, lenient.MaxBytes)
 	}
 	if err != nil && len(data) == 0 {
 		return httpReply{}, workload.Errorf(workload.Unavailable, "%s%s: %w", w.base, path, err)

@@ -33,5 +33,5 @@ func (m *Miner) readIceRiverPanel(ctx context.Context) ([]byte, error) {
 			return body, err
 		}
 	}
-	return nil, workload.Errorf(workload.Denied, "%s is an IceRiver that shows its figures only after a login", m.Host).Hint("give the login of its page with --miner-logins")
+	return nil, workload.Errorf(workload.Denied, "%s is an IceRiver that reports statistics only after a login", m.Host).Hint("give its web login with --miner-logins")
 }

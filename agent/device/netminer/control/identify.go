@@ -74,7 +74,7 @@ func Identify(ctx context.Context, host string, ports Ports) (Identity, error) {
 	case best.Family != "":
 		return best.Identity, nil
 	case best.answered:
-		return Identity{}, workload.Errorf(workload.NotFound, "%s answers, but as no miner we know", host)
+		return Identity{}, workload.Errorf(workload.NotFound, "%s responds, but is not a supported miner", host)
 	}
 	return Identity{}, workload.Errorf(workload.Unavailable, "%s does not answer", host)
 }

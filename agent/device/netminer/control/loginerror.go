@@ -20,7 +20,7 @@ func MarkLoginError(err error) error {
 	text := strings.ToLower(err.Error())
 	for _, words := range loginRefusalPhrases {
 		if strings.Contains(text, words) {
-			return workload.Errorf(workload.Denied, "%w", loginError{err}).Hint("correct it in the file that the agent's --miner-logins names, and restart the agent")
+			return workload.Errorf(workload.Denied, "%w", loginError{err}).Hint("correct the login in the agent's --miner-logins file, and restart the agent")
 		}
 	}
 	return err

@@ -48,7 +48,7 @@ func ParseLogins(text string) (Logins, error) {
 		} else if f := parse.Family(words[0]); f.Controllable() || f == parse.IceRiver || len(protocols[f].loginPages) > 0 {
 			rule.Family = f
 		} else {
-			return nil, workload.Errorf(workload.Invalid, "line %d: %q is no address, no range and no family that takes a login", i+1, words[0])
+			return nil, workload.Errorf(workload.Invalid, "line %d: %q is not an address, a range or a miner family that uses a login", i+1, words[0])
 		}
 		out = append(out, rule)
 	}
@@ -109,12 +109,12 @@ func ParsePorts(text string) (Ports, error) {
 	to := []*int{&p.RPC, &p.Web, &p.TLS, &p.V3}
 	words := strings.Split(text, ",")
 	if len(words) > len(to) {
-		return p, workload.Errorf(workload.Invalid, "ports %q: at most four", text)
+		return p, workload.Errorf(workload.Invalid, "invalid ports %q: the limit is four", text)
 	}
 	for i, w := range words {
 		n, err := strconv.Atoi(strings.TrimSpace(w))
 		if err != nil || n < 0 || n > 65535 {
-			return p, workload.Errorf(workload.Invalid, "ports %q: %q is no port", text, w)
+			return p, workload.Errorf(workload.Invalid, "invalid ports %q: %q is not a port number", text, w)
 		}
 		*to[i] = n
 	}

@@ -155,7 +155,7 @@ func (l luxOSController) inSession(ctx context.Context, use func(id string) erro
 		}
 		if time.Now().After(end) || sleepFor(ctx, 500*time.Millisecond) != nil {
 			if err == nil {
-				err = workload.Errorf(workload.Unavailable, "it gives no session")
+				err = workload.Errorf(workload.Unavailable, "the miner returned no session id")
 			}
 			return workload.Errorf(workload.Unavailable, "%s is being changed by somebody else: %w", l.m.Host, err).Hint("try again in a minute")
 		}

@@ -162,7 +162,7 @@ func (m Memory) Unwatched(miners []*Miner) error {
 	file := filepath.Join(string(m), managedAddressesFile)
 	f, err := os.Open(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return workload.Errorf(workload.NotFound, "no agent has kept anything of miners in %s", filepath.Dir(string(m))).Hint("name its data directory with --data-dir")
+		return workload.Errorf(workload.NotFound, "no saved miner state found in %s", filepath.Dir(string(m))).Hint("give the agent's data directory with --data-dir")
 	} else if err != nil {
 		return err
 	}
@@ -178,7 +178,7 @@ func (m Memory) Unwatched(miners []*Miner) error {
 	slices.Sort(watched)
 	for _, one := range miners {
 		if _, is := slices.BinarySearch(watched, one.Host); is {
-			return workload.Errorf(workload.Conflict, "the agent looks after %s and would take it over again", one.Host).Hint("stop the agent, or restart it without that address in --miners")
+			return workload.Errorf(workload.Conflict, "the running agent manages %s and would take it over again", one.Host).Hint("stop the agent, or restart it without that address in --miners")
 		}
 	}
 	return nil

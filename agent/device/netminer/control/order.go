@@ -216,7 +216,7 @@ func (m *Miner) Release(ctx context.Context, asleep bool, watch Watch) (Outcome,
 	}
 	var own savedPools
 	if !m.Recall(poolsFact, &own) {
-		return Outcome{}, workload.Errorf(workload.NotFound, "%s: this agent has not taken it over", m.Host)
+		return Outcome{}, workload.Errorf(workload.NotFound, "%s: this agent has not taken control of the miner", m.Host)
 	}
 	own.Released = true
 	m.Remember(poolsFact, own) // The release is recorded first, or a running Session would set Sluice's pools again.
@@ -332,14 +332,14 @@ func (m *Miner) rollBackPower(ctx context.Context, ctrl controller, from, to Set
 		err = m.writeSettings(ctx, ctrl, now, lower)
 	}
 	if err != nil {
-		return workload.Errorf(workload.KindOf(cause), "%w; its power target could not be set back", cause)
+		return workload.Errorf(workload.KindOf(cause), "%w; the miner's power target could not be restored", cause)
 	}
 	var power savedPower
 	if m.Recall(powerFact, &power) {
 		m.Remember(powerFact, savedPower{Own: power.Own, Set: *from.Power})
 	}
 	out.RolledBack = true
-	return workload.Errorf(workload.KindOf(cause), "%w; its power target is set back", cause)
+	return workload.Errorf(workload.KindOf(cause), "%w; the miner's power target was restored", cause)
 }
 
 // targetSettings returns the settings that result from an order. It returns Invalid if the family does

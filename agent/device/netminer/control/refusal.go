@@ -59,7 +59,7 @@ func (w *httpClient) statusError(method, path string, a httpReply) error {
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return workload.Errorf(workload.Denied, "%s %s: the miner refuses the login", method, path).Hint("give the miner's password with --miner-logins")
 	case http.StatusNotFound, http.StatusMethodNotAllowed:
-		return workload.Errorf(workload.NotFound, "%s %s: the miner does not offer it", method, path)
+		return workload.Errorf(workload.NotFound, "%s %s: not supported by the miner", method, path)
 	}
 	if a.status/100 == 2 {
 		return nil

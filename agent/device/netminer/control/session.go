@@ -174,9 +174,9 @@ func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
 		}
 		resets, lastReset = resets+1, time.Now()
 		if resets > maxPoolResets {
-			return workload.Errorf(workload.Conflict, "%s was set to another pool %d times: somebody else steers it", s.Miner.Host, resets)
+			return workload.Errorf(workload.Conflict, "%s was set to another pool %d times: somebody else controls this miner", s.Miner.Host, resets)
 		}
-		s.Log.Warn("the device works for another pool; it is set back", "times", resets)
+		s.Log.Warn("the device mines for another pool; restoring its pool", "times", resets)
 		if err := s.apply(ctx, stats); err != nil {
 			return err
 		}

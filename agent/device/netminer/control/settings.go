@@ -71,7 +71,7 @@ func (m *Miner) controller() (controller, error) {
 	if open := protocols[m.Identity.Family].controller; open != nil {
 		return open(m), nil
 	}
-	return nil, workload.Errorf(workload.Denied, "%s is read-only: Sluice does not steer %s", m.Host, m.Identity.Family)
+	return nil, workload.Errorf(workload.Denied, "%s is read-only: Sluice cannot control %s", m.Host, m.Identity.Family)
 }
 
 func passwordOrDefault(p PoolSetting) string {

@@ -32,7 +32,7 @@ func (v vnishController) login(ctx context.Context) error {
 	}
 	token := r.Value.Get("token").Str()
 	if token == "" {
-		return workload.Errorf(workload.Denied, "%s gives no token for its password", v.m.Host)
+		return workload.Errorf(workload.Denied, "%s returned no login token for the password", v.m.Host)
 	}
 	v.m.web.token = "Bearer " + token
 	return nil
@@ -118,7 +118,7 @@ func (v vnishController) presetWithin(ctx context.Context, watts int64) (int64, 
 		}
 	}
 	if best == 0 {
-		return 0, workload.Errorf(workload.Invalid, "%s has no preset within %d W; the least is %d W", v.m.Host, watts, lowest)
+		return 0, workload.Errorf(workload.Invalid, "%s has no preset at or below %d W; the minimum is %d W", v.m.Host, watts, lowest)
 	}
 	return best, nil
 }

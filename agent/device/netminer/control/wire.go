@@ -56,14 +56,14 @@ func cgminerRoundTrip(ctx context.Context, host string, port int, request []byte
 	defer stop()
 	conn.SetWriteDeadline(time.Now().Add(idleTimeout))
 	if _, err := conn.Write(request); err != nil {
-		return nil, workload.Errorf(workload.Unavailable, "%s does not take a request: %w", host, err)
+		return nil, workload.Errorf(workload.Unavailable, "cannot send the request to %s: %w", host, err)
 	}
 	body, err := readReply(ctx, conn)
 	switch {
 	case len(body) == 0:
-		return nil, workload.Errorf(workload.Unavailable, "%s gives no answer: %w", host, err)
+		return nil, workload.Errorf(workload.Unavailable, "no reply from %s: %w", host, err)
 	case len(body) > lenient.MaxBytes:
-		return nil, workload.Errorf(workload.Invalid, "%s answers more than %d bytes", host, lenient.MaxBytes)
+		return nil, workload.Errorf(workload.Invalid, "the reply from %s exceeds %d bytes", host, lenient.MaxBytes)
 	}
 	return body, nil
 }
@@ -168,7 +168,7 @@ func cgminerRequest(ctx context.Context, host string, port int, name, parameter 
 	}
 	text, err := json.Marshal(request)
 	if err != nil {
-		return nil, workload.Errorf(workload.Internal, "request %s: %w", name, err)
+		return nil, workload.Errorf(workload.Internal, "cannot encode request %s: %w", name, err)
 	}
 	body, err := cgminerRoundTrip(ctx, host, port, text)
 	if err == nil && len(body) < maxRetriedReplyBytes && !isComplete(body) && ctx.Err() == nil && parameter == "" { // A command with a parameter may change the miner, so it is never repeated.
@@ -195,10 +195,10 @@ func v3RoundTrip(ctx context.Context, conn net.Conn, request []byte) ([]byte, er
 	conn.SetDeadline(time.Now().Add(answerTimeout(ctx)))
 	head := binary.LittleEndian.AppendUint32(nil, uint32(len(request)))
 	if _, err := conn.Write(append(head, request...)); err != nil {
-		return nil, workload.Errorf(workload.Unavailable, "the miner does not take a request: %w", err)
+		return nil, workload.Errorf(workload.Unavailable, "cannot send the request to the miner: %w", err)
 	}
 	if _, err := io.ReadFull(conn, head); err != nil {
-		return nil, workload.Errorf(workload.Unavailable, "the miner gives no answer: %w", err)
+		return nil, workload.Errorf(workload.Unavailable, "no reply from the miner: %w", err)
 	}
 	n := binary.LittleEndian.Uint32(head)
 	if n > lenient.MaxBytes {
@@ -207,7 +207,7 @@ func v3RoundTrip(ctx context.Context, conn net.Conn, request []byte) ([]byte, er
 	// The buffer grows as data arrives, because the peer's length is not trusted.
 	body, err := io.ReadAll(io.LimitReader(conn, int64(n)))
 	if len(bytes.TrimSpace(body)) == 0 {
-		return nil, workload.Errorf(workload.Unavailable, "the miner gives no answer: %w", errors.Join(err, io.ErrUnexpectedEOF))
+		return nil, workload.Errorf(workload.Unavailable, "incomplete reply from the miner: %w", errors.Join(err, io.ErrUnexpectedEOF))
 	}
 	return body, nil
 }

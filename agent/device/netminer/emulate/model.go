@@ -94,7 +94,7 @@ func NewModel(family parse.Family, v3 bool) (*Model, error) {
 	case parse.EPIC:
 		m.Name, m.Rated, m.Watts = "Antminer S19 XP", 140_000, 3010
 	default:
-		return nil, workload.Errorf(workload.Invalid, "there is no model of %q; use antminer, whatsminer, braiins, axeos, luxos, vnish, avalon or epic", family)
+		return nil, workload.Errorf(workload.Invalid, "cannot emulate miner family %q; use antminer, whatsminer, braiins, axeos, luxos, vnish, avalon or epic", family)
 	}
 	m.target = m.Watts
 	m.started = m.Now().Add(-time.Hour)

@@ -133,7 +133,7 @@ func (d *Driver) Sample(_ context.Context, uuid string) (workload.Sample, error)
 	k, ok := d.fleet.findEntry(uuid)
 	switch {
 	case !ok || !d.owns(k):
-		return unknown, workload.Errorf(workload.NotFound, "no miner %q", uuid)
+		return unknown, workload.Errorf(workload.NotFound, "miner %q not found", uuid)
 	case k.err != nil:
 		return unknown, k.err
 	case now.Sub(k.readAt) > d.fleet.maxReadingAge():
@@ -149,7 +149,7 @@ func (d *Driver) Sample(_ context.Context, uuid string) (workload.Sample, error)
 func (d *Driver) Equip(uuid string) ([]string, error) {
 	k, ok := d.fleet.findEntry(uuid)
 	if !ok || !d.owns(k) {
-		return nil, workload.Errorf(workload.NotFound, "no miner %q", uuid)
+		return nil, workload.Errorf(workload.NotFound, "miner %q not found", uuid)
 	}
 	if !d.controlled {
 		return nil, workload.Errorf(workload.Denied, "%s: %s", k.addr, readOnlyReason(k))
@@ -186,7 +186,7 @@ func (d *Driver) withMiner(uuid string, do func(*control.Miner) error) error {
 	k, ok := d.fleet.findEntry(uuid)
 	switch {
 	case !ok || !d.owns(k):
-		return workload.Errorf(workload.NotFound, "no miner %q", uuid)
+		return workload.Errorf(workload.NotFound, "miner %q not found", uuid)
 	case !d.controlled:
 		return workload.Errorf(workload.Denied, "%s: %s", k.addr, readOnlyReason(k))
 	}

@@ -26,7 +26,7 @@ func (f *Fleet) detectDuplicates(k *minerEntry) {
 		}
 		if first.duplicateOf == "" && second.duplicateOf == "" {
 			second.duplicateOf, second.sleep = first.addr.String(), sleepState{}
-			f.config.Log.Warn("two miners answer with one MAC; the second is known by its address", "first", first.addr, "second", second.addr, "uuid", k.uuid)
+			f.config.Log.Warn("two miners report the same MAC; the second is identified by its address", "first", first.addr, "second", second.addr, "uuid", k.uuid)
 			notify(f.joined)
 		}
 	}

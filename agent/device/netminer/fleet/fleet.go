@@ -119,7 +119,7 @@ func Start(config Config) *Fleet {
 			if watched, err := config.Memory.LockAddresses(config.Targets); err == nil {
 				defer watched.Close()
 			} else {
-				config.Log.Warn("the addresses of miners are not noted", "error", err)
+				config.Log.Warn("cannot record the miners' addresses", "error", err)
 			}
 		}
 		f.run(ctx)
@@ -246,7 +246,7 @@ func (f *Fleet) scan(ctx context.Context) {
 	})
 	if err != nil {
 		if ctx.Err() == nil {
-			f.config.Log.Warn("scan for miners", "error", err)
+			f.config.Log.Warn("scan for miners failed", "error", err)
 		}
 		return
 	}

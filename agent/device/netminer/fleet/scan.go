@@ -41,7 +41,7 @@ func Targets(list ...string) ([]netip.Addr, error) {
 	}
 	out = sortUniqueAddrs(out)
 	if len(out) > maxAddrs {
-		return nil, workload.Errorf(workload.Invalid, "%d addresses are more than %d", len(out), maxAddrs)
+		return nil, workload.Errorf(workload.Invalid, "too many addresses: %d; the limit is %d", len(out), maxAddrs)
 	}
 	return out, nil
 }
@@ -82,7 +82,7 @@ func expandRange(word string) ([]netip.Addr, error) {
 	}
 	from, to, ok := control.ParseRange(word)
 	if !ok {
-		return nil, workload.Errorf(workload.Invalid, "%q is neither an address nor a CIDR range, nor two addresses with a dash", word).Hint("write 192.0.2.17, 192.0.2.0/24 or 192.0.2.10-192.0.2.99")
+		return nil, workload.Errorf(workload.Invalid, "invalid address %q: must be an IP address, a CIDR range or FIRST-LAST", word).Hint("write 192.0.2.17, 192.0.2.0/24 or 192.0.2.10-192.0.2.99")
 	}
 	if to.Less(from) {
 		return nil, workload.Errorf(workload.Invalid, "%s ends before it begins", word).Hint("write %s-%s", to, from)

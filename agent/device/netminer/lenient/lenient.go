@@ -108,9 +108,9 @@ func notJSON(in []byte) error {
 	case strings.HasPrefix(low, "unauthorized") || strings.HasPrefix(low, "access denied") || strings.HasPrefix(low, "forbidden"):
 		return workload.Errorf(workload.Denied, "the miner refuses: %s", quote(text))
 	case strings.HasPrefix(low, "<"):
-		return workload.Errorf(workload.Unavailable, "the miner answers with a page, not with its API: %s", quote(text))
+		return workload.Errorf(workload.Unavailable, "the miner returned a web page instead of an API reply: %s", quote(text))
 	case in[0] == ',' || in[0] == '"' || in[0] == '}' || in[0] == ']' || strings.Contains(text, `,"`) && strings.Contains(text, `":`):
-		return workload.Errorf(workload.Unavailable, "the reply begins in its middle: %s", quote(text))
+		return workload.Errorf(workload.Unavailable, "the start of the reply is missing: %s", quote(text))
 	}
 	return workload.Errorf(workload.Invalid, "the reply is not JSON: %s", quote(text))
 }

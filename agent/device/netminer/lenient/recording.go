@@ -39,7 +39,7 @@ func Recording(data []byte) ([]Reply, error) {
 	case len(out) > 0:
 		return out, nil
 	case requests > 0:
-		return nil, workload.Errorf(workload.Invalid, "this is a request to a miner, and no reply to it is here")
+		return nil, workload.Errorf(workload.Invalid, "the recording contains a request to a miner, but no reply")
 	case len(bytes.TrimSpace(in)) == 0:
 		return nil, workload.Errorf(workload.Unavailable, "the reply is empty")
 	}
@@ -73,7 +73,7 @@ func body(in []byte) ([]byte, error) {
 	if head, rest, found := bytes.Cut(in, []byte("\n")); bytes.HasPrefix(in, []byte("HTTP/")) && found {
 		status := strings.Fields(string(head))
 		if len(status) > 1 && (status[1] == "401" || status[1] == "403") {
-			return nil, workload.Errorf(workload.Denied, "the miner wants a login: %s", quote(string(head)))
+			return nil, workload.Errorf(workload.Denied, "the miner requires a login: %s", quote(string(head)))
 		}
 		if _, after, found := bytes.Cut(bytes.ReplaceAll(rest, []byte("\r\n"), []byte("\n")), []byte("\n\n")); found {
 			in = bytes.TrimSpace(after)

@@ -46,9 +46,9 @@ func parseReplies(listUnused bool, replies [][]byte) (r Report, unused []Unused,
 	case len(b.refusals) > 0:
 		return Report{}, nil, workload.Errorf(workload.Denied, "the miner refuses: %s", strings.Join(b.refusals, "; "))
 	case b.statusText != "":
-		return Report{}, nil, workload.Errorf(workload.Invalid, "the miner says %q, which is no reading", b.statusText)
+		return Report{}, nil, workload.Errorf(workload.Invalid, "the miner says %q, but returned no statistics", b.statusText)
 	default:
-		return Report{}, nil, workload.Errorf(workload.Invalid, "the reply is of no kind we know; it has %s", cmp.Or(strings.Join(b.unknownKeys, ", "), "no keys"))
+		return Report{}, nil, workload.Errorf(workload.Invalid, "unknown reply format: it has %s", cmp.Or(strings.Join(b.unknownKeys, ", "), "no keys"))
 	}
 	for _, text := range b.refusals {
 		b.warn("reply", "", "the miner refuses: %s", text)

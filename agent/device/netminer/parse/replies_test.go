@@ -202,7 +202,7 @@ func TestReasons(t *testing.T) {
 		{`{"code":-4,"when":1,"msg":"no permission","desc":"set.miner.service"}`, "refuses: no permission", workload.Denied},
 		{`STATUS=E,When=1,Code=14,Msg=Invalid command,Description=cgminer 4.9.0|` + "\x00", "refuses: Invalid command", workload.Denied},
 		{"Unauthorized - Client not in allowed network range", "Unauthorized", workload.Denied},
-		{"HTTP/1.1 401 Unauthorized\r\nWWW-Authenticate: Digest realm=\"antMiner\"\r\n\r\n<html>", "wants a login", workload.Denied},
+		{"HTTP/1.1 401 Unauthorized\r\nWWW-Authenticate: Digest realm=\"antMiner\"\r\n\r\n<html>", "requires a login", workload.Denied},
 		{`{"STATUS":[{"STATUS":"I","Code":118,"Msg":"ASC 0 set info: workmode[1]","Description":"cgminer 4.11.1"}],"id":1}`, "workmode[1]", workload.Invalid},
 		{`{"blink":false}`, "it has blink", workload.Invalid},
 		{`{"STATUS":"S","When":1,"Code":131,"Msg":"API command OK","Description":""}`, `says "API command OK"`, workload.Invalid},

@@ -37,7 +37,7 @@ func Parse(name string, rows [][]string, lines []int) (fleet.Places, error) {
 	p := fleet.Places{ByAddress: map[netip.Addr]workload.Seat{}, ByMAC: map[string]workload.Seat{}}
 	top, columns := placeHeader(rows)
 	if top < 0 {
-		return p, workload.Errorf(workload.Invalid, "%s: no line names a column of addresses or MACs", name).Hint("write a line such as address,hall,rack,place above the rows")
+		return p, workload.Errorf(workload.Invalid, "%s: no header line with an address or MAC column", name).Hint("write a line such as address,hall,rack,place above the rows")
 	}
 	resolveColumns(columns)
 	p.Files = []fleet.PlacesFile{describeColumns(name, rows[top], columns)}
@@ -58,7 +58,7 @@ func Parse(name string, rows [][]string, lines []int) (fleet.Places, error) {
 		for _, text := range texts["address"] {
 			addr, err := netip.ParseAddr(text)
 			if err != nil {
-				return p, workload.Errorf(workload.Invalid, "%s: %q is no address", at, text).Hint("write it as 10.0.3.17, or leave the cell empty for an empty slot")
+				return p, workload.Errorf(workload.Invalid, "%s: invalid address %q", at, text).Hint("write it as 10.0.3.17, or leave the cell empty for an empty slot")
 			}
 			if err := placedOnce(seen, addr.Unmap().String(), at, line); err != nil {
 				return p, err
@@ -68,7 +68,7 @@ func Parse(name string, rows [][]string, lines []int) (fleet.Places, error) {
 		for _, text := range texts["mac"] {
 			mac, ok := parse.MAC(text)
 			if !ok {
-				return p, workload.Errorf(workload.Invalid, "%s: %q is no MAC", at, text).Hint("write it as 02:00:0a:00:03:11")
+				return p, workload.Errorf(workload.Invalid, "%s: invalid MAC address %q", at, text).Hint("write it as 02:00:0a:00:03:11")
 			}
 			if err := placedOnce(seen, mac, at, line); err != nil {
 				return p, err

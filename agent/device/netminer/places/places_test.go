@@ -39,10 +39,10 @@ func TestPlaces(t *testing.T) {
 		}
 	}
 	for text, says := range map[string]string{
-		"hall,rack\na,b\n":                                   "no line names a column of addresses",
-		"address,hall\n10.0.3.300,a\n":                       `places.csv:2: "10.0.3.300" is no address`,
+		"hall,rack\na,b\n":                                   "no header line with an address",
+		"address,hall\n10.0.3.300,a\n":                       `places.csv:2: invalid address "10.0.3.300"`,
 		"address,hall\n10.0.3.1,a\n10.0.3.2,a\n10.0.3.1,b\n": "places.csv:4: 10.0.3.1 is also in line 2",
-		"mac,hall\n02:00,a\n":                                `"02:00" is no MAC`,
+		"mac,hall\n02:00,a\n":                                `invalid MAC address "02:00"`,
 		"PK\x03\x04":                                         "zip",
 	} {
 		if _, err := parseText(text); err == nil || !strings.Contains(err.Error(), says) {
