@@ -35,7 +35,7 @@ func TestScancelSendsSignals(t *testing.T) {
 		{"-s TERM 105.1 105.3", []string{"105 TERM .1", "105 TERM .3"}, ""},
 		{"105.0", []string{"105  .0"}, ""},
 		{"-s USR1 105.batch", []string{"105 USR1 script"}, ""},
-		{"-s USR1 107_0", []string{"107 USR1 "}, "runs no step of srun"},
+		{"-s USR1 107_0", []string{"107 USR1 "}, "has no running srun step"},
 	} {
 		f.mu.Lock()
 		f.signals = nil

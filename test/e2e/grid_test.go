@@ -59,7 +59,7 @@ func TestGuideToTheGrid(t *testing.T) {
 	if out, _ := check.CombinedOutput(); !bytes.Contains(out, []byte("Verification Failure")) {
 		t.Errorf("openssl takes an altered proof: %s", out)
 	}
-	for want, args := range map[string]string{"a row lasts": "call curtail-demo --every 7m", "not found, or not started yet": "call nothing", "has [345] curtailments": "call demo", "kept by site and hall": "energy --by use,quarter"} {
+	for want, args := range map[string]string{"must be 1m, 5m": "call curtail-demo --every 7m", "not found, or not started yet": "call nothing", "has [345] curtailments": "call demo", "grouped by site and hall": "energy --by use,quarter"} {
 		if a := d.run("", append([]string{"report"}, strings.Fields(args)...)...); a.code == 0 || a.out != "" || !regexp.MustCompile(want).MatchString(a.err) {
 			t.Errorf("report %s: %+v", args, a)
 		}

@@ -281,7 +281,7 @@ func TestMaintenanceThatFails(t *testing.T) {
 	says(0, `forgot n01/1`, "gpu", "forget", "n01/1", "--yes")
 	says(0, ``, "slurm", "scontrol", "update", "NodeName=n[01-02]", "State=RESUME")
 	soon(`no incidents`, "incident", "list")
-	says(1, `n01 does not wait for service`, "gpu", "release", "n01", "--yes")
+	says(1, `n01 has no quarantined device`, "gpu", "release", "n01", "--yes")
 }
 
 // TestDriverTrouble plays seeded sequences of driver updates, restarts of the agent, lost cards and

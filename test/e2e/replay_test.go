@@ -145,7 +145,7 @@ func TestReplayRefusesWhatItCannotRead(t *testing.T) {
 		want []string
 	}{
 		{"unknown region", []string{"--power", good, "--region", "XC"}, 7, []string{`"XC"`, "XA, XB"}},
-		{"another currency", []string{"--power", h.write("eur.csv", "hour_utc,XA (EUR/MWh)\n2024-01-01T00,1\n"), "--region", "XA"}, 7, []string{"is in EUR, and the demo counts in USD", "--fx 1.08"}},
+		{"another currency", []string{"--power", h.write("eur.csv", "hour_utc,XA (EUR/MWh)\n2024-01-01T00,1\n"), "--region", "XA"}, 7, []string{"is in EUR, but the demo's currency is USD", "--fx 1.08"}},
 		{"no region", []string{"--power", good}, 7, []string{"XA, XB"}},
 		{"unknown column", []string{"--hashprice", good + ":nix"}, 7, []string{`"nix"`, "XA, XB"}},
 		{"bitcoin for dollars", []string{"--hashprice", h.write("btc.csv", "date,BTC/PH/Day\n2024-01-01,0.002\n")}, 7, []string{"btc.csv:1", "in BTC"}},

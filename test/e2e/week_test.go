@@ -93,7 +93,7 @@ func (w *week) leaderCutOff() {
 	w.h.wire.part(s.id, "s2", "s3", "n1", "n2")
 	pollClosely(w.h.t, time.Minute, "n1 finds the next leader", func() (bool, string) { return sessions() > before, tail(w.agents["n1"].log(), 500) })
 	figure(w.h.t, "leader cut off -> a node has the next leader: %.1f s", time.Since(began).Seconds())
-	if log := w.agents["n1"].log(); strings.Contains(log, "the server is silent") {
+	if log := w.agents["n1"].log(); strings.Contains(log, "the server is not responding") {
 		w.h.t.Errorf("n1 waited for the silence of its leader:\n%s", tail(log, 500))
 	}
 	w.submits(w.admin())

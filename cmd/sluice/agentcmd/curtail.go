@@ -24,7 +24,7 @@ func agentCurtailCommand(a *command.App) *cobra.Command {
 	var dir string
 	var flags minerWaitFlags
 	cmd := &cobra.Command{
-		Use: "curtail ADDRESS|RANGE|FILE... --to sleep|wake|WATTSW", Short: "Park ASICs, wake them or cap their power directly, without a server",
+		Use: "curtail ADDRESS|RANGE|FILE... --to sleep|wake|POWER", Short: "Park ASICs, wake them or cap their power directly, without a server",
 		Long: "Send one command to every miner at the given addresses, and wait until its\n" +
 			"hashrate or draw shows the effect. If an agent controls a miner, that agent\n" +
 			"undoes the\n" +

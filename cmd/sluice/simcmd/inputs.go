@@ -33,7 +33,7 @@ func (in *inputFlags) addFlags(cmd *cobra.Command) {
 	f.StringVar(&in.Dates, "dates", "", "day-first|month-first: how to read a date such as 01/02/2026, if a file is ambiguous")
 	f.StringVar(&in.Decimal, "decimal", "", "comma|point: the decimal mark, if a file is ambiguous")
 	f.StringVar(&in.Times, "times", "", "start|end: whether the times of --power begin or end their interval")
-	f.StringVar(&in.Hours, "hours", "", "clock|counted: how --power numbers hours when daylight saving time starts or ends")
+	f.StringVar(&in.Hours, "hours", "", "hour numbers in --power on days when the clocks change: clock (as shown), or counted (up to 23 or 25)")
 	f.BoolVar(&in.TrustPrices, "trust-prices", false, "accept prices that look implausible")
 	f.StringArrayVar(&in.policy.Names, "policy", nil, "`FILE` or folder with policy documents; may be repeated")
 	f.StringVar(&in.From, "from", "", "the first day, such as 2024-01-01; default: the start of the prices")

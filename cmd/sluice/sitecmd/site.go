@@ -85,7 +85,7 @@ func overrideName(s config.Scope) string {
 
 // addPlaceFlags adds the flags of a place, and lets the argument SITE or SITE/HALL/RACK stand for them.
 func addPlaceFlags(cmd *cobra.Command, where *config.Scope) {
-	place.AddFlags(cmd, where, "the draw")
+	place.AddFlags(cmd, where, "act on the curtailment")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 {
 			return command.Arguments([]string{"SITE"}[:min(len(args), 1)]...)(cmd, args)
