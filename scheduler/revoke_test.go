@@ -136,7 +136,11 @@ func agentOf(t *testing.T, s *Server, node string) *identity.Credential {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := s.enroll(t.Context(), &sluicev1.EnrollRequest{Token: token, Csr: req.CSR, Name: node})
+	var r *sluicev1.EnrollResponse
+	wait.Until(t, "a server answers", func() bool { // An agent, too, asks again during an election.
+		r, err = s.enroll(t.Context(), &sluicev1.EnrollRequest{Token: token, Csr: req.CSR, Name: node})
+		return workload.KindOf(err) != workload.Unavailable
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

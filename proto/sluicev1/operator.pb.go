@@ -9381,13 +9381,12 @@ func (x *FleetDevice) GetPast() []*Interval {
 }
 
 type GetMoneyRequest struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Hours int64                  `protobuf:"varint,1,opt,name=hours,proto3" json:"hours,omitempty"`
-	// These limit the hours further. Days are like 2026-10-31, in the cluster's time zone, and both count.
-	FromMs        int64  `protobuf:"varint,2,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
-	UntilMs       int64  `protobuf:"varint,3,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
-	FromDay       string `protobuf:"bytes,4,opt,name=from_day,json=fromDay,proto3" json:"from_day,omitempty"`
-	ToDay         string `protobuf:"bytes,5,opt,name=to_day,json=toDay,proto3" json:"to_day,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Hours         int64                  `protobuf:"varint,1,opt,name=hours,proto3" json:"hours,omitempty"`
+	FromMs        int64                  `protobuf:"varint,2,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`    // leaves out earlier hours
+	UntilMs       int64                  `protobuf:"varint,3,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"` // leaves out later hours
+	FromDay       string                 `protobuf:"bytes,4,opt,name=from_day,json=fromDay,proto3" json:"from_day,omitempty"`  // the first day, such as 2026-10-31, in the cluster's time zone
+	ToDay         string                 `protobuf:"bytes,5,opt,name=to_day,json=toDay,proto3" json:"to_day,omitempty"`        // the last day, which counts
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

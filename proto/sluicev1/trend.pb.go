@@ -24,10 +24,10 @@ const (
 // GetTrendRequest names one device, job or service.
 type GetTrendRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
-	Job           string                 `protobuf:"bytes,2,opt,name=job,proto3" json:"job,omitempty"`
-	Service       string                 `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"`
-	Tenant        string                 `protobuf:"bytes,4,opt,name=tenant,proto3" json:"tenant,omitempty"` // of the service, if several have its name
+	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`   // such as n01/0
+	Job           string                 `protobuf:"bytes,2,opt,name=job,proto3" json:"job,omitempty"`         // a job's id or name
+	Service       string                 `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"` // a service's name
+	Tenant        string                 `protobuf:"bytes,4,opt,name=tenant,proto3" json:"tenant,omitempty"`   // of the service, if several have its name
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

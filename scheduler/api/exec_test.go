@@ -88,7 +88,7 @@ func TestVisitsToAJob(t *testing.T) {
 		{"", alice, &sluicev1.JobCommand{Id: "1", Argv: []string{"true"}, Node: "n02"}, ""},
 		{"no command", alice, &sluicev1.JobCommand{Id: "1"}, "argv"},
 		{"one too long", alice, &sluicev1.JobCommand{Id: "1", Argv: []string{strings.Repeat("x", maxCommand+1)}}, "256 KiB"},
-		{"another node", alice, &sluicev1.JobCommand{Id: "1", Argv: []string{"true"}, Node: "n09"}, "does not run on n09"},
+		{"another node", alice, &sluicev1.JobCommand{Id: "1", Argv: []string{"true"}, Node: "n09"}, "is not running on n09"},
 		{"somebody else's", bob, &sluicev1.JobCommand{Id: "1", Argv: []string{"true"}}, "belongs to alice"},
 		{"one that waits", alice, &sluicev1.JobCommand{Id: "2", Argv: []string{"true"}}, "is not running yet"},
 	} {

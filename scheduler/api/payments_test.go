@@ -109,7 +109,7 @@ func TestPaymentsFromAPoolsExport(t *testing.T) {
 		t.Errorf("%v", s)
 	}
 	for text, req := range map[string]*sluicev1.ImportPaymentsRequest{
-		`there is no pool "q"`: {Text: text, Pool: "q"}, "of which coin": {Text: text}, "is not COLUMN=VALUE": {Text: text, Where: []string{"x"}}, "not day-first": {Text: text, Dates: "x"},
+		`there is no pool "q"`: {Text: text, Pool: "q"}, "cannot determine the coin": {Text: text}, "is not COLUMN=VALUE": {Text: text, Where: []string{"x"}}, "not day-first": {Text: text, Dates: "x"},
 	} {
 		if _, err := op.ImportPayments(t.Context(), req); err == nil || !strings.Contains(wire.FromStatus(err).Error(), text) {
 			t.Errorf("%v, want %s", err, text)

@@ -22,7 +22,8 @@ func (o *operator) Reprice(ctx context.Context, req *sluicev1.RepriceRequest) (*
 	case n == 0:
 		return nil, workload.Errorf(workload.Invalid, "name the sites or coins to reprice").Hint("--site NAME for energy, --coin NAME for mining")
 	case n > v.Policy.Len():
-		return nil, workload.Errorf(workload.Invalid, "too many sites and coins: got %d, more than the policy defines", n)
+		return nil, workload.Errorf(workload.Invalid, "cannot reprice %d sites and coins: the policy has fewer", n).
+			Hint("remove repeated or unknown names")
 	case req.GetTariff() != "" && len(req.GetSites()) == 0:
 		return nil, workload.Errorf(workload.Invalid, "tariff: needs the site that it applied to").Hint("--site NAME")
 	case len(req.GetBecause()) > maxNote:

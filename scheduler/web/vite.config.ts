@@ -45,7 +45,9 @@ export default defineConfig({
     target: 'es2022',
     modulePreload: { polyfill: false },
     cssCodeSplit: false,
-    chunkSizeWarningLimit: 1000,
+    chunkSizeWarningLimit: 1000, // TestScriptsStaySmall bounds the compressed size.
+    minify: 'terser', // Its output compresses better than esbuild's.
+    terserOptions: { compress: { passes: 2 } },
     rollupOptions: {
       output: {
         entryFileNames: 'assets/app.js',

@@ -32,7 +32,7 @@ func TestExpressions(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{"a": "unit", "a W": "unit", "H/s": "unit", "a + H/s": "is incomplete", "a b H/s": "one of", "a[ H/s": "not closed", "a[x] H/s": "invalid index",
-		"a. H/s": "dot", `"a H/s`: "no expression", "": "no expression", "* a H/s": "belongs", "1x H/s": "no number", "a..b H/s": "empty", `a[-1] H/s`: "invalid index", strings.Repeat("a", 600) + " H/s": "longer"} {
+		"a. H/s": "dot", `"a H/s`: "not a valid expression", "": "no expression", "* a H/s": "is expected", "1x H/s": "not a number", "a..b H/s": "empty", `a[-1] H/s`: "invalid index", strings.Repeat("a", 600) + " H/s": "longer"} {
 		if _, err := NewReader(&workload.MinerAPI{Path: "/", Hashrate: text, Accepted: "x"}); text != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%.40q: %v, want an error about %q", text, err, want)
 		}

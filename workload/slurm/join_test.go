@@ -24,7 +24,7 @@ func TestUnlikeParts(t *testing.T) {
 		{"--gpus=1 --array=1-2\n#SBATCH hetjob", "", "", "", "job.sh: --array: a heterogeneous job cannot be a job array, as in Slurm"},
 		{"--gpus=1\n#SBATCH hetjob\n#SBATCH --container-image=debian", "", "", "", "job.sh:4: --container-image: is the first part's alone: all parts of a job share its container"},
 		{"--gpus=1\n#SBATCH hetjob\n#SBATCH --nonsense", "", "", "", "job.sh:4: --nonsense: unknown option - did you mean --nodes?"},
-		{"--gpus=1" + strings.Repeat("\n#SBATCH hetjob", 128), "", "", "", "job.sh: has more than 128 parts"},
+		{"--gpus=1" + strings.Repeat("\n#SBATCH hetjob", 128), "", "", "", "job.sh: has more than 128 heterogeneous components"},
 	} {
 		j, err := compile(t, "#SBATCH "+tt.script+"\n", strings.Fields(tt.options)...)
 		if err != nil || tt.err != "" {

@@ -75,7 +75,7 @@ func emulateMinerCommand(a *command.App) *cobra.Command {
 	f.DurationVar(&models.startup.Start, "start", 0, "how long an emulated miner has no hashrate after a wake or a change of pools, such as 3m")
 	f.DurationVar(&models.startup.Tune, "tune", 0, "how long an emulated miner tunes at a lower hashrate after its start")
 	f.Int64Var(&models.feePPM, "fee-ppm", 0, "developer fee of an emulated miner's firmware in parts per million")
-	f.StringVarP(&format, "output", "o", "table", "table or json, a line for each device")
+	f.StringVarP(&format, "output", "o", "table", "output format: table or json")
 	return cmd
 }
 

@@ -89,7 +89,7 @@ func (j *joinRequest) allServers() (all []setup.Server, at int, err error) {
 		all, at = append(all, setup.Server{ID: j.id}), len(all)
 	}
 	if len(all) < 2 {
-		return nil, 0, cli.Usagef("--servers names only %s, and that is this machine's name too", j.id).Hint("list a running server, or write another NAME before the token")
+		return nil, 0, cli.Usagef("no other server to join: --servers lists only %s, which is this machine's name", j.id).Hint("list a running server, or write another NAME before the token")
 	}
 	switch {
 	case j.advertise != "":

@@ -31,9 +31,9 @@ func TestRunFlagsBecomeKeys(t *testing.T) {
 		t.Errorf("got %v for\n%swant a mount, a model, one attempt and five jobs, two at once", err, got)
 	}
 	for want, o := range map[string]runOptions{
-		"--mount:":        {image: image, mounts: []string{"data"}},
-		"--array:":        {array: "3-x"},
-		`--array: "many"`: {array: "0-3%many"},
+		"--mount:":                      {image: image, mounts: []string{"data"}},
+		"--array:":                      {array: "3-x"},
+		`--array: invalid limit "many"`: {array: "0-3%many"},
 	} {
 		if _, err := build(o); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got the error %v, want one that begins with %s", err, want)

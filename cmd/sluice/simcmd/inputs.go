@@ -37,7 +37,7 @@ func (in *inputFlags) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&in.TrustPrices, "trust-prices", false, "accept prices that look implausible")
 	f.StringArrayVar(&in.policy.Names, "policy", nil, "`FILE` or folder with policy documents; may be repeated")
 	f.StringVar(&in.From, "from", "", "the first day, such as 2024-01-01; default: the start of the prices")
-	f.StringVar(&in.To, "to", "", "the last day; default: the end of the shortest series")
+	f.StringVar(&in.To, "to", "", "last day to replay, such as 2024-12-31; default: the last day that all price files cover")
 	f.StringVar(&in.Zone, "zone", "", "time zone for timestamps without one, and for sites that no document describes; default: UTC")
 	f.StringVar(&in.Quota, "quota", "", "monthly energy quota, such as 70% of the fleet's full draw, or 500MWh")
 	f.StringVar(&in.DemandCharge, "demand-charge", "", "price of a month's highest draw, such as '10 USD/kW'")

@@ -79,7 +79,7 @@ func (a *app) signalJob(ctx context.Context, c *client.Client, j slurmJob, order
 			return err
 		}
 		if resp.GetReached() == 0 {
-			fmt.Fprintf(a.err, "scancel: warning: job %s runs no step of srun, so nothing got the signal; --batch sends it to the script, --full to all that it runs\n", j.id())
+			fmt.Fprintf(a.err, "scancel: warning: job %s has no running srun step, so nothing got the signal; --batch sends it to the script, --full to all that it runs\n", j.id())
 		}
 	}
 	return nil

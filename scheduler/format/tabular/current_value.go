@@ -38,7 +38,7 @@ func (t *Table) allColumns() []int {
 func (t *Table) readCurrentValue(r Roles, opts Options, want Unit) (Series, error) {
 	if len(t.Rows) > 1 {
 		return Series{}, workload.Errorf(workload.Invalid, "%s: the where filter matches %d rows without times; expected one", t.HeaderLocation(), len(t.Rows)).
-			Hint("add a column to where that tells them apart; columns: %s", JoinNames(t.Columns))
+			Hint("narrow the filter with one of these columns: %s", JoinNames(t.Columns))
 	}
 	if err := t.chooseValueColumn(&r, opts, want); err != nil {
 		return Series{}, err

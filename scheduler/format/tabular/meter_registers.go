@@ -188,7 +188,7 @@ func (m *meterReader) keepConsumption(t *Table) (*Table, error) {
 			continue
 		}
 		if len(kept.Rows) == 0 {
-			return nil, workload.Errorf(workload.Invalid, "%s: no row contains energy consumption: %q has %s", t.HeaderLocation(), t.Columns[c], JoinNames(values)).Hint("export the consumption of electricity")
+			return nil, workload.Errorf(workload.Invalid, "%s: no row contains energy consumption: column %q has only %s", t.HeaderLocation(), t.Columns[c], JoinNames(values)).Hint("download the consumption readings from your utility")
 		}
 		m.note("left out as no energy that was drawn: %s of %s", display.Count(int64(len(t.Rows)-len(kept.Rows)), "reading"), JoinNames(narrow(values, unwanted)))
 		t = kept

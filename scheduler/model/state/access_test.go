@@ -130,8 +130,8 @@ func TestASecretsVersionsAndOwners(t *testing.T) {
 	expect.Equal(t, "her own", version("red", "ann"), 1)
 	expect.Equal(t, "another tenant's", version("blue", "bob"), -1)
 	expect.Equal(t, "the policy's", version("", ""), -1)
-	c.refuses("ann may have 1", Command{Secret: &SecretChanged{Name: "more", Person: "ann", Sealed: []byte("x"), Limit: 1}})
-	c.refuses("tenant red may have 1", Command{Secret: &SecretChanged{Name: "more", Tenant: "red", Sealed: []byte("x"), Limit: 1}})
+	c.refuses("ann has reached the limit of 1", Command{Secret: &SecretChanged{Name: "more", Person: "ann", Sealed: []byte("x"), Limit: 1}})
+	c.refuses("tenant red has reached the limit of 1", Command{Secret: &SecretChanged{Name: "more", Tenant: "red", Sealed: []byte("x"), Limit: 1}})
 	c.replans(Command{Secret: &SecretChanged{Name: "key", Person: "ann"}})
 	expect.Equal(t, "after she deletes hers", version("red", "ann"), 2)
 }

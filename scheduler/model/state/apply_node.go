@@ -11,7 +11,7 @@ import (
 // truth; what the state believed and the node does not confirm no longer runs.
 func (s *State) applyNode(c NodeRegistered) Result {
 	if !workload.ValidName(string(c.Node)) {
-		return refuse(workload.Errorf(workload.Invalid, "%q is not a node name", c.Node))
+		return refuse(workload.Errorf(workload.Invalid, "%q is not a node name: use 1 to 63 lower-case letters, digits or hyphens", c.Node))
 	}
 	if err := s.CheckMachine(c); err != nil {
 		return refuse(err)

@@ -107,7 +107,7 @@ func (l *loader) offerNodes(spec workload.ServiceSpec) error {
 	}
 	if offered == 0 {
 		return workload.Errorf(workload.Invalid, "%s: job.gang.gpus is %d, and no node has exactly that many GPUs", l.Service, gpus).
-			Hint("a replica lends a whole node: change the number, or give --fleet the column \"GPUs per node\"")
+			Hint("a replica lends a whole node: ask for all its GPUs, or add the column \"GPUs per node\" to the --fleet file")
 	}
 	l.note("all nodes with as many GPUs as a replica can be lent to %s: %d of %d", spec.Lend.To, offered, len(l.nodes))
 	return nil
