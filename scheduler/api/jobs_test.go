@@ -306,3 +306,13 @@ func TestAnArrayIsListedByItsName(t *testing.T) {
 	submit(sue, "")
 	expect("ft", "")
 }
+
+func TestADryRunPricesTheJobAtItsGPUsSpeed(t *testing.T) {
+	f, op := working(t)
+	f.apply("{kind: DeviceProfile, model: RTX 3080, training: {speed: 1.5, power: 300W}, idle: 22W}")
+	req := &sluicev1.SubmitJobRequest{Document: jobText("ft", 2, "0.4"), DryRun: true, Expected: true}
+	m, err := op.SubmitJob(as(t, "sue", identity.Submitter), req)
+	if got, want := m.GetPaysMicroPerHour(), int64(1_200_000); err != nil || got != want {
+		t.Errorf("got %d, %v; want %d", got, err, want)
+	}
+}

@@ -74,3 +74,12 @@ func TestOrdersInForceAndAhead(t *testing.T) {
 		t.Errorf("%v", z)
 	}
 }
+
+func TestAnOfferIsAmongTheRulesInForce(t *testing.T) {
+	f, op := working(t)
+	f.apply(`{kind: Calendar, name: paid, site: hall-1, offer: {baseline: 2kW, pay: 900 USD/MWh}}`)
+	m, err := op.GetPower(t.Context(), &sluicev1.GetPowerRequest{})
+	if got := m.GetOrders(); err != nil || len(got) != 1 || got[0].Name != "paid" {
+		t.Errorf("got %v, %v; want the Calendar paid", got, err)
+	}
+}
