@@ -295,7 +295,10 @@ func (u *pageUser) threeClicks(t *testing.T) {
 		"whether something is broken": func() { u.lacks(u.reads(".needs", "Needs a person", "."), "not known") },
 		"whether a job learns":        func() { u.goTo("Jobs"); u.point(withText("table.rows a", "1 ")); u.reads("main", "The loss ") },
 		"a tenant's full cost":        func() { u.goTo("Finance"); u.reads("[aria-label='Full cost of each tenant']", "research") },
-		"who changed what":            func() { u.goTo("Settings", "Changes"); u.reads("[aria-label='By people']", "changed Tariff/demo-hourly") },
+		"who changed what": func() {
+			u.goTo("Settings", "Changes")
+			u.reads("[aria-label='By people']", "changed Tariff/demo-hourly")
+		},
 		"the month against the last": func() {
 			u.goTo("Finance")
 			u.choose("Time", "This month")
