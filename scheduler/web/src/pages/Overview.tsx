@@ -63,8 +63,9 @@ function Place({ all, earns, scope, s }: { all: FleetRow[]; earns: PlaceMoney; s
   const shift = before ? Math.ceil((span.to - span.from) / HOUR) * HOUR : 0;
   const where = whereOf({ scope: scope || undefined });
   const [from, to] = [Math.floor(span.from / HOUR) * HOUR, Math.ceil(span.to / HOUR) * HOUR];
-  const whole = useMoney({ hours: hoursBack(from, now, mostHours), from_ms: from, until_ms: to }, !scope);
-  const wholeBefore = useMoney({ hours: hoursBack(from - shift, now, mostHours), until_ms: to }, !scope && shift > 0);
+  const fixed = zoom.span && { from_ms: from, until_ms: to }; // A span up to now stays the same question from hour to hour.
+  const whole = useMoney({ hours: hoursBack(from, now, mostHours), ...fixed }, !scope);
+  const wholeBefore = useMoney({ hours: hoursBack(from - shift, now, mostHours), until_ms: fixed?.until_ms }, !scope && shift > 0);
   const own = usePlaceMoney(where, { from: span.from - shift, to: span.to }, now);
   const money = scope ? own : whole;
   const booked = scope.split('/').length <= 2; // the books know no racks
