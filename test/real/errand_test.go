@@ -33,7 +33,7 @@ func (c *installedCluster) trainAndFetch() {
 	c.laptop.writeFile("member", "errand/train.py", read(t, "testdata/errand.py"))
 	// The image has a shell. Python and OpenSSH come from the node, with their libraries.
 	jobs := map[string]string{"plain": "", "contained": "--image " + c.importImage() +
-		` --env PATH=/srv/python/bin:/usr/bin:/bin --mount /srv/python:ro --mount /usr:ro --mount "$(echo /lib/*-linux-gnu)":ro`}
+		` --env PATH=/srv/python/bin:/usr/bin:/bin --mount /srv/python:ro --mount /usr:ro --mount "/lib/$(uname -m)-linux-gnu":ro`}
 
 	c.server.types("sluice node drain n2 --reason repair --yes")
 	for name, flags := range jobs {
