@@ -91,7 +91,8 @@ func jobSteps(v *state.View, j state.Job, x planner.JobExplanation) (steps []nex
 	case workload.Active:
 		steps = append(steps, readLog, nextstep.CancelJob.On(id).Saying("stop it"))
 	case workload.Cancelled:
-		if a, _ := j.Current(); j.Reason.Code == workload.CodeContinued {
+		if j.Reason.Code == workload.CodeContinued {
+			a, _ := j.Current()
 			steps = append(steps, nextstep.ShowJob.On(a.Successor.String()).Saying("see its successor"))
 		}
 	case workload.Held:

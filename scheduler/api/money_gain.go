@@ -52,7 +52,8 @@ func gainsByDay(points []*sluicev1.MoneyPoint, zone *time.Location) (days []*slu
 		if day := dayIn(workload.Instant(p.AtMs), zone); len(days) == 0 || days[len(days)-1].Day != day {
 			days = append(days, &sluicev1.MoneyDay{Day: day})
 		}
-		if d := days[len(days)-1]; p.ComparedMs > 0 {
+		if p.ComparedMs > 0 {
+			d := days[len(days)-1]
 			d.GainMicro = new(d.GetGainMicro() + p.GainMicro)
 		}
 	}

@@ -89,7 +89,7 @@ func (s *Service) checkMember(ctx context.Context, overdue bool) (good bool, err
 		s.Logger.Warn("the etcd member has stopped", "err", m.Failure())
 		s.source.slot.Close()
 	}
-	seat := etcd.Seat{Generation: s.group.View().EtcdGeneration, Address: s.addressOf(s.Self)}
+	seat := etcd.MemberConfig{Generation: s.group.View().EtcdGeneration, Address: s.addressOf(s.Self)}
 	if !s.group.Started() || s.group.LeaderAddress() == "" || s.group.Trouble() != nil || seat.Address == "" {
 		return true, nil // The server's own fault comes first, and its log may be old.
 	}
@@ -143,7 +143,7 @@ func (s *Service) pruneMembers(ctx context.Context) {
 	}
 }
 
-func (s *Service) replace(seat etcd.Seat, members []string) error {
+func (s *Service) replace(seat etcd.MemberConfig, members []string) error {
 	if err := s.source.slot.Replace(seat, members); err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func (s *Service) replace(seat etcd.Seat, members []string) error {
 }
 
 // join has the first server with a working member add a learner for this one.
-func (s *Service) join(ctx context.Context, seat etcd.Seat) error {
+func (s *Service) join(ctx context.Context, seat etcd.MemberConfig) error {
 	var err error = workload.Errorf(workload.Unavailable, "no other server is known")
 	for _, addr := range s.group.Others() {
 		var members []string
@@ -185,7 +185,7 @@ func (s *Service) found(ctx context.Context, why string) error {
 		return err
 	}
 	address := s.addressOf(s.Self)
-	return s.replace(etcd.Seat{Generation: index, Address: address}, []string{address})
+	return s.replace(etcd.MemberConfig{Generation: index, Address: address}, []string{address})
 }
 
 // Share replaces a lone server's etcd by one that takes further members.

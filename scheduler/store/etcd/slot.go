@@ -23,24 +23,24 @@ type Slot struct {
 	member atomic.Pointer[Embedded]
 }
 
-// Seat says to which etcd a member belongs. The zero value is a lone server's.
-type Seat struct {
+// MemberConfig says to which etcd a member belongs. The zero value is a lone server's.
+type MemberConfig struct {
 	Generation uint64 `json:"generation"`
 	Address    string `json:"address"`
 }
 
-func (s *Slot) seatFile() string { return filepath.Join(s.Dir, "seat.json") }
+func (s *Slot) configFile() string { return filepath.Join(s.Dir, "seat.json") }
 
 // Shared reports whether the directory is that of a member of several.
 func (s *Slot) Shared() bool {
-	_, err := os.Stat(s.seatFile())
+	_, err := os.Stat(s.configFile())
 	return err == nil
 }
 
 // Open starts the member that the directory holds, or a lone one in an empty directory.
 func (s *Slot) Open() error {
-	var seat Seat
-	data, err := os.ReadFile(s.seatFile())
+	var seat MemberConfig
+	data, err := os.ReadFile(s.configFile())
 	if err == nil {
 		err = json.Unmarshal(data, &seat)
 	}
@@ -51,7 +51,7 @@ func (s *Slot) Open() error {
 }
 
 // Replace starts an empty member with Peering.Members. The last member's data stays beside the directory.
-func (s *Slot) Replace(seat Seat, members []string) error {
+func (s *Slot) Replace(seat MemberConfig, members []string) error {
 	s.Close()
 	former := s.Dir + ".former"
 	if err := os.RemoveAll(former); err != nil {
@@ -61,14 +61,14 @@ func (s *Slot) Replace(seat Seat, members []string) error {
 		return err
 	}
 	if seat.Generation > 0 {
-		if err := s.saveSeat(seat); err != nil {
+		if err := s.saveConfig(seat); err != nil {
 			return err
 		}
 	}
 	return s.start(seat, members)
 }
 
-func (s *Slot) saveSeat(seat Seat) error {
+func (s *Slot) saveConfig(seat MemberConfig) error {
 	data, err := json.Marshal(seat)
 	if err != nil {
 		return err
@@ -76,10 +76,10 @@ func (s *Slot) saveSeat(seat Seat) error {
 	if err := os.Mkdir(s.Dir, 0o700); err != nil {
 		return err
 	}
-	return atomicfile.Write(s.seatFile(), data, atomicfile.Options{Mode: 0o600, Sync: true})
+	return atomicfile.Write(s.configFile(), data, atomicfile.Options{Mode: 0o600, Sync: true})
 }
 
-func (s *Slot) start(seat Seat, members []string) error {
+func (s *Slot) start(seat MemberConfig, members []string) error {
 	options := EmbedOptions{Volatile: s.Volatile}
 	if seat.Generation > 0 {
 		options.Peering = &Peering{Address: seat.Address, Members: members, Generation: seat.Generation, CA: s.CA, Identity: s.Identity}
