@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
@@ -66,4 +67,25 @@ func TestThePriceAtAComingCap(t *testing.T) {
 	for at, want := range map[workload.Instant]*int64{9: new(int64(1)), 10: new(int64(7)), 20: nil} {
 		expect.Equal(t, fmt.Sprint("at ", int64(at)), b.priceThen("north", at, new(int64(1))), want)
 	}
+}
+
+func TestQuotasAndDemandChargesAreNamedWhereTheyBind(t *testing.T) {
+	for name, c := range map[string]struct{ policy, want []string }{
+		"a quota":              {[]string{quotaSite("4kWh", "day")}, []string{"energyQuota of north"}},
+		"a demand charge":      {[]string{peakDoc("5000")}, []string{"demandCharge of north"}},
+		"a cap below the line": {[]string{peakDoc("0.01"), curtail("300W")}, []string{"cap of north by grid"}},
+		"a node's cap under a loose call": {
+			[]string{curtail("9kW"), overrideNamed("fuse", "scope: {node: n1}, power: {to: 300W}"), overrideNamed("o", "scope: {node: n1}, use: mine")},
+			[]string{"Override/o", "cap of n1"}},
+	} {
+		w := worldOfG1(t, 4, c.policy...)
+		w.pass(time.Hour) // The draw at rest becomes the peak so far.
+		expect.Equal(t, name, w.decidedRound().Binds(), c.want)
+	}
+}
+
+func TestATenantsLimitIsNamedWhereItBinds(t *testing.T) {
+	w := worldOfG1(t, 4, tenant("default", 0, 1))
+	w.submitSingles(2, "1")
+	expect.Equal(t, "limits", w.decidedRound().Binds(), []string{"Tenant/default"})
 }

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -149,4 +151,92 @@ func TestQuestionsLeaveABoardAsItWas(t *testing.T) {
 	if !reflect.DeepEqual(r.Board, compose(v, v.Policy, w.at, w.at, r.Board.terms)) {
 		t.Error("the board has changed")
 	}
+}
+
+func (w *world) composedOn(t terms) *Board {
+	return compose(w.s.View(), w.docs, w.at, w.at-w.ahead, t)
+}
+
+func (w *world) composed() *Board { return w.composedOn(terms{}) }
+
+func (w *world) decidedRound() *Round {
+	w.t.Helper()
+	w.decide()
+	return w.round
+}
+
+// patchJob and patchDevice set up a state that would take many commands.
+func (w *world) patchJob(id workload.JobID, edit func(*state.Job)) {
+	j := w.s.Jobs.At(id)
+	j.Attempts = slices.Clone(j.Attempts)
+	edit(&j)
+	w.s.Jobs.Put(id, j)
+}
+
+func (w *world) patchDevice(id workload.DeviceID, edit func(*state.Device)) {
+	d := w.s.Devices.At(id)
+	edit(&d)
+	w.s.Devices.Put(id, d)
+}
+
+// worldOfG1 has one node, n1, on which no round has decided yet.
+func worldOfG1(t *testing.T, gpus int, policy ...string) *world {
+	t.Helper()
+	w := newWorld(t, policy...)
+	w.node("n1", "north", "g1", gpus)
+	return w
+}
+
+func overrideNamed(name, keys string) string {
+	return "{kind: Override, name: " + name + ", reason: r, " + keys + "}"
+}
+
+func sharesOfNodes(n int) func(*workload.Spec) {
+	return func(s *workload.Spec) { s.Gang.PerNode = n }
+}
+
+func onlyOnModel(model workload.ModelName) func(*workload.Spec) {
+	return func(s *workload.Spec) { s.Gang.Models = []workload.ModelName{model} }
+}
+
+func overheats(d *workload.Device) { d.Health, d.Code = workload.Degraded, workload.FaultThermal }
+
+const (
+	banOfAllMining = "{kind: Calendar, name: ban, forbids: [mine]}"
+	levyOfOneCent  = "{kind: Tariff, name: flat, currency: USD, charges: [{price: 0.05 USD/kWh}, {price: 0.01 USD/kWh, use: mining}]}"
+	g1WithoutJobs  = "{kind: DeviceProfile, model: g1, idle: 20W, modes: [{algorithm: kheavyhash, hashrate: 1GH/s, power: 200W}]}"
+)
+
+func TestOnlyAnOrdinaryRoundHoldsItsPlanAndLimitsItsMoves(t *testing.T) {
+	w := worldOfG1(t, 1, cluster("maxMoves: 3"))
+	for name, c := range map[string]struct {
+		terms      terms
+		gap, moves int64
+	}{
+		"ordinary":        {terms{}, holdGapPPM, 3},
+		"long run":        {terms{later: true}, holdGapPPM, 0},
+		"sunk costs":      {terms{sunk: true}, 0, 3},
+		"myopic":          {terms{rule: Rule{Myopic: true}}, 0, 3},
+		"for a guarantee": {terms{yielding: map[workload.JobID]bool{}}, 0, 3},
+		"ageless":         {terms{ageless: true}, 0, 3},
+		"for replicas":    {terms{replicas: map[workload.JobID]bool{}}, 0, 3},
+	} {
+		expect.Equal(t, name, w.composedOn(c.terms).Problem.Policy, decide.Policy{HorizonMinutes: 60, HoldGapPPM: c.gap, MaxMoves: c.moves})
+	}
+}
+
+func TestASteadyBoardHasNoCostsOfChange(t *testing.T) {
+	w := worldOfG1(t, 2, withWarmup)
+	w.submit("runs", 1, "1")
+	w.run()
+	b := ComposeSteady(w.s.View(), w.docs, w.at, w.at)
+	expect.Equal(t, "cost of a stop", b.Problem.Jobs[0].KillMicro, 0)
+	expect.Equal(t, "cost of a start", b.Problem.Mining[0].EnterMicro, 0)
+	expect.Equal(t, "protected by its dwell", b.Problem.Jobs[0].Protected, false)
+	expect.Equal(t, "tenants", b.tenants, []workload.TenantName{"default"})
+}
+
+func TestAnAbsurdCoinPriceLeavesTheProblemInRange(t *testing.T) {
+	w := worldOfG1(t, 4, hashprice("48000000"))
+	expect.Equal(t, "gross", w.composed().Problem.Mining[0].GrossMicroPerHour, maxMiningMicro/10)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -81,4 +82,34 @@ func TestQuotesAndReservationsSpanUnequalCards(t *testing.T) {
 	if got, err := PlaceReservation(v, spec, w.at, w.at); err != nil || len(got.Reserved) != 4 {
 		t.Errorf("a reservation: got %+v and %v, want 4 GPUs", got, err)
 	}
+}
+
+func TestACardCountsByItsModelOnlyWhileAGangCouldWantIt(t *testing.T) {
+	w := unequalCards(t)
+	own := func(on terms) bool { return w.composedOn(on).usesOwnFigures(w.s.Devices.Ref("n/0")) }
+	w.submit("single", 1, "1")
+	expect.Equal(t, "a single job waits", own(terms{}), true)
+	expect.Equal(t, "granted to a job", own(terms{granted: map[workload.DeviceID]bool{"n/0": true}}), false)
+	expect.Equal(t, "a quote for one GPU", own(terms{quoted: &workload.Spec{Gang: workload.Gang{GPUs: 1}}}), true)
+	expect.Equal(t, "a quote for a window", own(terms{quoted: &workload.Spec{Gang: workload.Gang{GPUs: 1}, Reserve: true}}), false)
+	gang := w.submit("gang", 2, "1")
+	placed := terms{started: map[workload.JobID]bool{gang: true}}
+	expect.Equal(t, "a gang waits", own(terms{}), false)
+	expect.Equal(t, "the gang is placed", own(placed), true)
+	expect.Equal(t, "kinds that the last decision keeps for gangs", w.decidedRound().Board.forGangs, nil)
+	w.mustReserve(1, time.Hour, time.Hour)
+	expect.Equal(t, "a window is booked", own(placed), false)
+}
+
+func TestGangsThatWaitForAPriceNeedNoGPUs(t *testing.T) {
+	w := worldOfG1(t, 12, dearAfternoon)
+	w.submit("single", 1, "0.01")
+	w.submit("starts", 2, "1")
+	outbid := w.submit("outbid", 2, "0.01")
+	delayed := w.submit("delayed", 2, "1", limitedTo(time.Hour), w.due(10*time.Hour))
+	got := map[workload.JobID]workload.Code{}
+	for id, why := range w.decidedRound().outbidGangs() {
+		got[id] = why.Code
+	}
+	expect.Equal(t, "gangs", got, map[workload.JobID]workload.Code{outbid: workload.CodePrice, delayed: workload.CodeLater})
 }

@@ -2,6 +2,8 @@ package planner
 
 import (
 	"testing"
+
+	"github.com/sluice-project/sluice/test/expect"
 )
 
 // RVN pays up to 0.08 USD/kWh and a little more, and KAS beyond 0.12.
@@ -21,4 +23,11 @@ func TestMaxShareStartsNoCoinAtALoss(t *testing.T) {
 			t.Errorf("at %s USD/kWh: got %+v, want %d coins above their share", c.price, got, c.exceeded)
 		}
 	}
+}
+
+func TestACoinIsNotReportedWhileOnlyADwellKeepsItAboveItsShare(t *testing.T) {
+	w := worldOfG1(t, 4, targetHaving("use: training, measure: devices, min: 50%"))
+	w.run()
+	w.set("{kind: Coin, name: KAS, algorithm: kheavyhash, hashprice: {feed: kas}, risk: {maxShare: 60%}}")
+	expect.Equal(t, "coins", w.decidedRound().ExceededCoins(), nil)
 }

@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -140,4 +143,96 @@ func TestTheDrawIsDownWhenAnOnPeakWindowBegins(t *testing.T) {
 	w.wantJob(slow, workload.Queued, workload.CodeCap)
 	w.runAhead(StopMargin)
 	w.wantUses(map[string]int{"parked": 3})
+}
+
+func TestANegativeCapIsNone(t *testing.T) {
+	for _, c := range []struct {
+		limit, than int64
+		want        bool
+	}{
+		{0, -1, true}, {0, 1, true}, {1, 1, false}, {1, 0, false}, {-1, 1, false}, {-1, -1, false},
+	} {
+		expect.Equal(t, fmt.Sprint(c.limit, " below ", c.than), isLower(c.limit, c.than), c.want)
+	}
+}
+
+func TestTheLastTrialStandsForAllLaterCaps(t *testing.T) {
+	from := func(name, keys, at string) string { return overrideNamed(name, keys+", from: '2026-01-15T"+at+"Z'") }
+	const capped = "scope: {site: north}, power: {to: 1kW}"
+	w := worldOfG1(t, 1, southSite,
+		from("a", capped, "12:07:00"), from("b", capped, "12:06:00"), from("c", capped, "12:05:00"),
+		from("now", "scope: {site: north}, power: {to: 2kW}", "12:00:00"), from("soon", capped, "12:00:15"),
+		from("parks", "scope: {site: north}, use: park", "12:04:00"),
+		from("far", "scope: {site: south}, power: {to: 1kW}", "12:05:00"),
+		"{kind: Calendar, name: call, site: north, reduce: {to: 1kW}, window: {hours: '13:02-14:00'}}",
+		"{kind: Calendar, name: ban, forbids: [mine], window: {hours: '13:03-14:00'}}",
+		"{kind: Tariff, name: flat, currency: USD, charges: [{price: 0.05 USD/kWh}, {price: 1 USD/kW, hours: '13:01-14:00'}]}")
+	b := w.composed()
+	step := func(at, until workload.Instant) capStep { return capStep{start + at*minute, start + until*minute} }
+	expect.Equal(t, "steps", b.sites.capSteps(10*time.Minute), []capStep{step(1, 1), step(2, 2), step(5, 5), step(6, 7)})
+	expect.Equal(t, "in the south", b.capBeginnings("south", w.docs.Site("south"), start+120*minute), []workload.Instant{start + 5*minute})
+	expect.Equal(t, "within the margin", b.capBeginnings("north", w.docs.Site("north"), b.capsUntil()), []workload.Instant{start.Add(StopMargin)})
+	expect.Equal(t, "cap", b.Problem.Zones[0].CapW, 1000)
+	expect.Equal(t, "cap of the long run", w.composedOn(terms{later: true}).Problem.Zones[0].CapW, 2000)
+}
+
+func TestACapThatAPriceStrikesIsKeptAhead(t *testing.T) {
+	w := worldOfG1(t, 1, northHaving("power: {cap: 5kW}"),
+		"{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.2 USD/kWh, hours: '13:00-14:00'}, {price: 0.05 USD/kWh}]}",
+		"{kind: Calendar, name: grid, reduce: {to: 1kW}, strike: {low: 90 USD/MWh, high: 250 USD/MWh}}")
+	expect.Equal(t, "cap an hour before", w.composed().Problem.Zones[0].CapW, 5000)
+	w.pass(time.Hour - StopMargin)
+	expect.Equal(t, "cap just before", w.composed().Problem.Zones[0].CapW, 1000)
+}
+
+func TestAJobsLeadCoversItsGraceAndItsStart(t *testing.T) {
+	w := worldOfG1(t, 1)
+	runs := w.submit("runs", 1, "1")
+	w.run()
+	w.patchJob(runs, func(j *state.Job) { j.Attempts[0].Grace = time.Minute })
+	queued, brief := w.submit("queued", 1, "1"), w.submit("brief", 1, "1", limitedTo(time.Minute))
+	b := w.composed()
+	for id, want := range map[workload.JobID]time.Duration{
+		runs: time.Minute, queued: workload.DefaultGrace + startMargin, brief: workload.DefaultGrace + time.Minute,
+	} {
+		expect.Equal(t, w.s.Jobs.At(id).Spec.Name, b.longestLeadOf([]workload.JobID{id, runs}), want+StopMargin)
+	}
+	expect.Equal(t, "too slow with its whole grace left", b.tooSlowFor(start + minute)[runs], false)
+}
+
+func TestAComingCapConcernsOnlyTheDevicesWhoseCapFalls(t *testing.T) {
+	w := worldOfG1(t, 1, curtail("5kW"), peakDoc("1"),
+		overrideNamed("fuse", "scope: {node: n2}, power: {to: 100W}, from: '2026-01-15T12:01:00Z'"))
+	w.node("n2", "north", "g1", 1)
+	id := w.submit("queued", 1, "1")
+	then := w.composedOn(terms{capsUntil: start + minute})
+	for name, trial := range map[string]*Round{"frozen": nil, "with a trial": {Board: then}} {
+		c := comingCap{at: start + minute, before: w.composed().zones, after: then.zones, trial: trial}
+		for dev, want := range map[workload.DeviceID]bool{"n1/0": false, "n2/0": true} {
+			_, got := c.whyLowered(w.s.Jobs.Ref(id), w.s.Devices.Ref(dev))
+			expect.Equal(t, name+": "+string(dev), got, want)
+		}
+	}
+}
+
+func TestAJobOnAFrozenNodeSavesBeforeACapButNotInTheLongRun(t *testing.T) {
+	w := worldOfG1(t, 1, announce("{site: north}", "100W"))
+	id := w.submit("runs", 1, "1")
+	w.run()
+	w.set(overrideNamed("o", "freeze: true, scope: {node: n1}"))
+	w.pass(time.Hour - workload.DefaultGrace - StopMargin)
+	expect.Equal(t, "stops", w.decidedRound().Stops(id), true)
+	longRun, _ := w.composedOn(terms{later: true}).Decide(nil, decide.Budget{})
+	expect.Equal(t, "stops in the long run", longRun.Stops(id), false)
+}
+
+func TestAJobStopsForTheFirstOfTwoComingCaps(t *testing.T) {
+	w := worldOfG1(t, 2, announce("{site: north}", "320W"),
+		overrideNamed("next", "scope: {site: north}, power: {to: 100W}, from: '2026-01-15T13:00:10Z'"))
+	cheap, rich := w.submit("cheap", 1, "1"), w.submit("rich", 1, "2")
+	w.run()
+	w.pass(time.Hour - workload.DefaultGrace)
+	ends := w.decidedRound().Board.excluded.ends
+	expect.Equal(t, "cause for the cheap job", ends[cheap].Text(workload.FigLoweredBy), "grid")
+	expect.Equal(t, "cause for the rich job", ends[rich].Text(workload.FigLoweredBy), "next")
 }

@@ -1,11 +1,13 @@
 package planner
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -130,4 +132,33 @@ func TestMiningThatFailsCountsForNothing(t *testing.T) {
 	if w.s.Devices.At("n1/0").Assigned.Kind == workload.Mining || w.uses()["BTC"] != 2 {
 		t.Errorf("under a cap the one that fails keeps its place: %v", w.uses())
 	}
+}
+
+func drawsAgainstOrders(watts int64) func(*workload.Device) {
+	return func(d *workload.Device) { d.Defies = workload.Defiance{Cause: workload.StillAwake, Watts: watts} }
+}
+
+func TestASilentDeviceThatNeverStoppedKeepsItsDraw(t *testing.T) {
+	w := newWorld(t)
+	w.node("n1", "north", "a1", 1)
+	w.pass(time.Hour)
+	d := w.s.Devices.At("n1/0")
+	d.Busy, d.Use = true, workload.Use{Kind: workload.Unknown}
+	expect.Equal(t, "watts", w.composed().disobedientWatts(d), 3000)
+}
+
+func TestTargetsAndFloorsLeaveOutMinersThatFail(t *testing.T) {
+	w := worldOfG1(t, 2, "{kind: Calendar, name: heat, site: north, floor: {power: 200W}}")
+	w.run()
+	for range 2 {
+		w.report(state.WorkloadEvent{Kind: state.EventExited, Device: "n1/0", Epoch: w.s.Devices.At("n1/0").Epoch,
+			Code: 1, Cause: "self", Quit: &workload.Quit{Miner: "m"}})
+	}
+	b := w.composed()
+	for _, c := range []struct{ classes, want []int }{{nil, []int{1}}, {[]int{0, 1}, []int{1}}, {[]int{0}, nil}} {
+		got, some := b.inventory.withoutFailing(c.classes)
+		expect.Equal(t, fmt.Sprint("kept of ", c.classes), got, c.want)
+		expect.Equal(t, fmt.Sprint("any of ", c.classes), some, c.want != nil)
+	}
+	expect.Equal(t, "classes of the floor", b.Problem.Rows[0].Classes, []int{1})
 }

@@ -1,12 +1,14 @@
 package planner
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -196,5 +198,64 @@ func TestReasonsDoNotTakeTurns(t *testing.T) {
 	w.settled()
 	if text, want := w.s.Jobs.At(gang).Reason.Text(workload.FigZone), "n1"; text != want {
 		t.Errorf("the job waits as %q, which does not name %q", text, want)
+	}
+}
+
+func TestWhichDevicesKeepTheirDwell(t *testing.T) {
+	mines, rests := workload.Use{Kind: workload.Mining, Option: "KAS"}, workload.Use{Kind: workload.Parked}
+	floorOf := func(hall workload.HallName) siteNow {
+		return siteNow{floors: []Floor{{Floor: config.Floor{Hall: hall}}}}
+	}
+	w := worldOfG1(t, 1)
+	for name, c := range map[string]struct {
+		use           workload.Use
+		site          siteNow
+		age           workload.Instant
+		code          workload.Code
+		longRun, want bool
+	}{
+		"a new miner":                         {use: mines, want: true},
+		"an old miner":                        {use: mines, age: 10 * minute},
+		"an old miner without a price":        {use: mines, age: 10 * minute, site: siteNow{lost: true}, want: true},
+		"long at rest without a price":        {use: rests, age: 10 * minute, site: siteNow{lost: true}},
+		"in the long run":                     {use: mines, longRun: true},
+		"on trial":                            {use: mines, code: workload.CodeMeasuring},
+		"a miner under a ban":                 {use: mines, site: siteNow{ban: "b"}},
+		"a miner under a ban on pools":        {use: mines, site: siteNow{pools: "b"}},
+		"at rest under a ban on pools":        {use: rests, site: siteNow{pools: "b"}, want: true},
+		"a miner under a floor":               {use: mines, site: floorOf(""), want: true},
+		"at rest under the site's floor":      {use: rests, site: floorOf("")},
+		"at rest under its hall's floor":      {use: rests, site: floorOf("h")},
+		"at rest beside another hall's floor": {use: rests, site: floorOf("other"), want: true},
+	} {
+		s := sites{base: w.composedOn(terms{later: c.longRun}).base, byName: map[workload.SiteName]siteNow{"north": c.site}, anyLost: true}
+		d := state.Device{Site: "north", Hall: "h", Assigned: c.use, AssignedAt: start - c.age, Left: "KAS",
+			Work: state.Work{Coin: "KAS"}, Reason: workload.Why(cmp.Or(c.code, workload.CodeUnprofit))}
+		expect.Equal(t, name, s.dwells(&d), c.want)
+	}
+}
+
+func TestADwellGivesWayOnlyOnClassesThatAJobNeeds(t *testing.T) {
+	for code, want := range map[workload.Code]bool{workload.CodeNew: true, workload.CodeNoFit: true, workload.CodePrice: false} {
+		w := worldOfG1(t, 2)
+		w.node("n2", "north", "g2", 2)
+		w.node("n3", "north", "a1", 2)
+		w.run()
+		id := w.submit("gang", 2, "2", onlyOnModel("g1"), sharesOfNodes(2))
+		w.patchJob(id, func(j *state.Job) { j.Reason = workload.Why(code) })
+		w.submit("new", 1, "1", onlyOnModel("g2"))
+		b := w.composed()
+		expect.Equal(t, string(code)+": locked", b.dwell.locked, []bool{!want, !want, false, false, true, true})
+		expect.Equal(t, string(code)+": counts as an arrival", b.Problem.Jobs[0].Arrived, want)
+		expect.Equal(t, string(code)+": in the way on g2", b.dwell.inTheWay(w.s.Jobs.At(id+1).Spec), false)
+		expect.Equal(t, string(code)+": lifted for replicas", w.composedOn(terms{ageless: true}).dwell.lifted, []bool{true, true, false})
+	}
+}
+
+func TestADeviceIsCurtailedByTheCapThatCoversIt(t *testing.T) {
+	w := worldOfG1(t, 2, curtail("1kW"), overrideNamed("a", "scope: {node: n1}, use: mine"),
+		overrideNamed("b", "scope: {site: north}, power: {to: 2kW}"), overrideNamed("card", "scope: {device: n1/0}, power: {to: 100W}"))
+	for id, want := range map[workload.DeviceID]string{"n1/0": "card", "n1/1": "grid"} {
+		expect.Equal(t, string(id), w.composed().sites.curtailedBy(w.s.Devices.Ref(id)), want)
 	}
 }

@@ -6,10 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
+	"pgregory.net/rapid"
 )
 
 // exchangeable has a bound job waiting for n1, where two jobs run.
@@ -173,4 +174,60 @@ func TestEveryStopHasASuccessor(t *testing.T) {
 		}
 	}
 	t.Fatalf("only %d jobs were stopped", stops)
+}
+
+func TestAnExchangeStopsTheFewestAndCheapestJobs(t *testing.T) {
+	type job struct {
+		gpus int
+		bid  string
+	}
+	for name, c := range map[string]struct {
+		gpus           int
+		running, bound []job
+		policy         []string
+		want           [][]workload.JobID
+	}{
+		"enough room":                          {3, []job{{1, "1"}}, []job{{2, "9"}}, nil, nil},
+		"a free GPU and the cheaper job":       {3, []job{{1, "2"}, {1, "1"}}, []job{{2, "9"}}, nil, [][]workload.JobID{{2}}},
+		"a gang alone makes the room":          {3, []job{{1, "1"}, {2, "2"}}, []job{{2, "9"}}, nil, [][]workload.JobID{{2}}},
+		"each has its own victim":              {2, []job{{1, "1"}, {1, "2"}}, []job{{1, "9"}, {1, "8"}}, nil, [][]workload.JobID{{1}, {2}}},
+		"the second gets the rest of a victim": {3, []job{{2, "1"}, {1, "2"}}, []job{{1, "9"}, {2, "8"}}, nil, [][]workload.JobID{{1}, {2}}},
+		"the draw would rise under a cap":      {2, []job{{1, "1"}}, []job{{2, "9"}}, []string{curtail("9kW")}, nil},
+		"the draw stays under a cap":           {2, []job{{2, "1"}}, []job{{2, "9"}}, []string{curtail("9kW")}, [][]workload.JobID{{1}}},
+		"at most four a round": {5, slices.Repeat([]job{{1, "1"}}, 5), []job{{1, "9"}, {1, "8"}, {1, "7"}, {1, "6"}, {1, "5"}}, nil,
+			[][]workload.JobID{{5}, {4}, {3}, {2}}},
+	} {
+		w := worldOfG1(t, c.gpus, c.policy...)
+		for _, j := range c.running {
+			w.submit("runs", j.gpus, j.bid)
+		}
+		w.run()
+		for _, j := range c.bound {
+			w.submitBound(j.gpus, j.bid, "n1")
+		}
+		b := w.composed()
+		var got [][]workload.JobID
+		for i, x := range b.exchanges {
+			got = append(got, x.victims)
+			expect.Equal(t, name+": place", b.Problem.Jobs[b.offering.jobAt[x.job]].On, []decide.NodeUse{{Devices: int64(c.bound[i].gpus)}})
+		}
+		expect.Equal(t, name, got, c.want)
+	}
+}
+
+func TestAGuaranteedJobGetsAnExchangeAtAnyBid(t *testing.T) {
+	w := worldOfG1(t, 1, tenant("default", 1, 0), tenant("lab", 0, 1))
+	victim := w.submit("borrows", 1, "5", of("lab"))
+	w.run()
+	w.submitBound(1, "0.001", "n1")
+	expect.Equal(t, "yields", w.composed().exchanges.yields(victim), true)
+}
+
+func TestAnExchangePacksWholeSharesOfNodes(t *testing.T) {
+	w := worldOfG1(t, 3)
+	w.node("n2", "north", "g1", 3)
+	s := w.composed().inventory
+	expect.Equal(t, "any GPUs", s.pack([]int{5, 4, 2, 1, 0}, 4, 0), []int{0, 1, 2, 4})
+	expect.Equal(t, "two of each node", s.pack([]int{5, 4, 2, 1, 0}, 4, 2), []int{0, 1, 4, 5})
+	expect.Equal(t, "a broken share", s.pack([]int{4, 2, 1, 0}, 4, 2), nil)
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -44,4 +46,29 @@ func TestForecast(t *testing.T) {
 	if e := got[long]; e.End != at(3*time.Hour+grace) {
 		t.Errorf("long: %+v", e)
 	}
+}
+
+func TestAForecastServesTheStrongestJobOnTheFirstSuitableGPU(t *testing.T) {
+	w := newWorld(t)
+	w.nodeBusyFor("n1", "g1", 2, 2, 3)
+	w.nodeBusyFor("n2", "g2", 1, 1)
+	long := limitedTo(10 * time.Hour)
+	third, second := w.submit("third", 1, "1", long), w.submit("second", 1, "2", long)
+	first := w.submit("first", 1, "3", long, onlyOnModel("g1"))
+	bound, capped := w.submitBound(1, "4", "n1"), w.submit("capped", 1, "5", long)
+	w.patchJob(capped, func(j *state.Job) { j.Reason = workload.Why(workload.CodeCap) })
+	got := w.decidedRound().Forecast()
+	for id, want := range map[workload.JobID]workload.Instant{
+		first: freeAfterHours(2), second: freeAfterHours(1), third: freeAfterHours(3), bound: 0, capped: 0,
+	} {
+		expect.Equal(t, w.s.Jobs.At(id).Spec.Name, got[id].Start, want)
+	}
+}
+
+func TestAForecastCountsTheFreeGPUsOfANode(t *testing.T) {
+	w := newWorld(t)
+	w.nodeBusyFor("n1", "g1", 2, 0, 0)
+	w.nodeBusyFor("n2", "g1", 2, 1)
+	gang := w.submit("gang", 2, "1", sharesOfNodes(2))
+	expect.Equal(t, "forecast", w.decidedRound().Forecast(), map[workload.JobID]Expected{3: {End: freeAfterHours(1)}, gang: {Start: freeAfterHours(1), Before: 1}})
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -60,5 +62,22 @@ func TestAStrayProcessPinsNoJobAgainstABid(t *testing.T) {
 		if got := w.s.Devices.At(id).Assigned.Kind; got != workload.Parked {
 			t.Errorf("%s, which has the stray process, is %s, want parked", id, got)
 		}
+	}
+}
+
+func TestAGPUWithAForeignProcessParksInsteadOfChangingItsWork(t *testing.T) {
+	w := worldOfG1(t, 2)
+	id := w.submit("runs", 1, "1")
+	w.run()
+	for _, dev := range w.s.DeviceIDs() {
+		w.judge(dev, stray)
+		d := w.s.Devices.At(dev)
+		rest := workload.Use{Kind: workload.Parked}
+		stays, parks := state.Move{Device: dev, Use: d.Assigned}, state.Move{Device: dev, Use: rest}
+		p := state.Plan{Moves: []state.Move{stays, parks, {Device: dev, Use: workload.Use{Kind: workload.Mining, Option: "RVN"}}},
+			Starts: []state.Start{{Job: id, Devices: []state.Seat{{Device: dev}}}}}
+		w.composed().parkForeign(&p)
+		expect.Equal(t, "moves", p.Moves, []state.Move{stays, parks, {Device: dev, Use: rest, Work: state.Work{Watts: 20}, Reason: whyForeign(d)}})
+		expect.Equal(t, "starts", len(p.Starts), 0)
 	}
 }

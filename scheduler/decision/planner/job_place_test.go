@@ -149,3 +149,53 @@ func TestSumsOfAbsurdValuesStayWithinTheSolversRange(t *testing.T) {
 		t.Errorf("got the sum %d, want a large one of at most %d", got, int64(maxOffersMicro))
 	}
 }
+
+func TestAQuoteForAJobThatMustWaitNamesItsBestClassAndItsStart(t *testing.T) {
+	w := newWorld(t)
+	w.nodeBusyFor("n1", "g1", 1, 1)
+	w.nodeBusyFor("n2", "g2", 1, 1)
+	w.nodeBusyFor("n3", "g1", 2, 1, 1)
+	for name, c := range map[string]struct {
+		edit     func(*workload.Spec)
+		model    workload.ModelName
+		startsBy workload.Instant
+	}{
+		"any model":           {func(*workload.Spec) {}, "g2", freeAfterHours(1)},
+		"one model":           {onlyOnModel("g1"), "g1", freeAfterHours(1)},
+		"not before tomorrow": {func(s *workload.Spec) { s.NotBefore = start + dayMillis }, "g2", 0},
+	} {
+		spec := workload.Spec{Name: "quoted", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"true"}},
+			Value: workload.Value{Bid: 1_000_000}, Limits: workload.Limits{Time: time.Hour}}
+		c.edit(&spec)
+		p, err := w.decidedRound().PlaceJob(w.s.View(), spec, w.at, w.at)
+		expect.NoError(t, err)
+		expect.Equal(t, name+": model", p.Model, c.model)
+		expect.Equal(t, name+": start", p.StartsBy, c.startsBy)
+		named, _ := p.Waits.Value(workload.FigNotBefore)
+		expect.Equal(t, name+": earliest start in the reason", workload.Instant(named), spec.NotBefore)
+	}
+}
+
+func TestAQuoteNamesTheFreeGPUThoughABusyOneWouldPayMore(t *testing.T) {
+	w := worldOfG1(t, 1)
+	w.nodeBusyFor("n2", "g2", 1, 1)
+	spec := workload.Spec{Name: "quoted", Run: workload.Run{Command: []string{"true"}}, Gang: workload.Gang{GPUs: 1}, Limits: workload.Limits{Time: time.Hour}}
+	p, err := w.decidedRound().PlaceJob(w.s.View(), spec, w.at, w.at)
+	expect.NoError(t, err)
+	expect.Equal(t, "model", p.Model, "g1")
+	expect.Equal(t, "pay at the default tenant's price", p.Pays, 200_000)
+}
+
+func TestGPUKindsJoinTheClassesOfAModelInAHall(t *testing.T) {
+	w := worldOfG1(t, 1, southSite, overrideNamed("o", "use: mine, scope: {node: n4}"))
+	w.node("n2", "north", "g1", 2)
+	w.node("n3", "north/h", "g1", 1)
+	w.node("n4", "north", "g2", 1)
+	w.node("s1", "south", "g1", 1)
+	w.node("x1", "unpriced", "g1", 1)
+	expect.Equal(t, "kinds", w.decidedRound().GPUKinds(), []GPUKind{
+		{Site: "north", Model: "g1", Devices: 3, Reserved: []workload.DeviceID{"n1/0"}},
+		{Site: "north", Hall: "h", Model: "g1", Devices: 1, Reserved: []workload.DeviceID{"n3/0"}},
+		{Site: "south", Model: "g1", Devices: 1, Reserved: []workload.DeviceID{"s1/0"}},
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/training"
 )
@@ -61,4 +62,37 @@ func TestOnlyTheLostNodeIsReplaced(t *testing.T) {
 	if got := w.nodesOf(job); got != "[n1 n5 n7]" {
 		t.Errorf("it goes on on %s", got)
 	}
+}
+
+func TestOnlyAJobThatLostANodeReturnsToItsGPUs(t *testing.T) {
+	w := worldOfG1(t, 1)
+	id := w.submit("job", 1, "1")
+	for phase, want := range map[workload.AttemptPhase]uint64{workload.Lost: uint64(id), workload.Preempted: 0} {
+		w.patchJob(id, func(j *state.Job) {
+			j.Attempts = []state.Attempt{{Number: 1, Phase: phase, Devices: []workload.DeviceID{"n1/0"}}}
+		})
+		expect.Equal(t, string(phase), w.composed().Inventory.Devices[0].Was, want)
+	}
+}
+
+func TestAJobWaitsForASavingGPURatherThanStopAnother(t *testing.T) {
+	for _, arrivals := range []int{1, 2} {
+		w := worldOfG1(t, 1+arrivals)
+		cheap := w.submit("cheap", 1, "0.5")
+		w.run()
+		for _, id := range w.s.DeviceIDs() {
+			w.patchDevice(id, func(d *state.Device) { d.Leaving = 99 })
+		}
+		w.submitSingles(arrivals, "5")
+		r := w.decidedRound()
+		expect.Equal(t, "the running job stops", r.Stops(cheap), false)
+		expect.Equal(t, "jobs that wait for a save", r.countWaiters(), arrivals)
+	}
+}
+
+func TestTheOnlyGPUGoesToAJobWhileItIsBeingLeft(t *testing.T) {
+	w := worldOfG1(t, 1)
+	w.patchDevice("n1/0", func(d *state.Device) { d.Leaving = 99 })
+	w.submit("next", 1, "1")
+	expect.Equal(t, "jobs that wait for a save", w.decidedRound().countWaiters(), 1)
 }

@@ -3,6 +3,8 @@ package planner
 import (
 	"slices"
 	"testing"
+
+	"github.com/sluice-project/sluice/test/expect"
 )
 
 // At the price of its line a device that mines nets what one at rest does.
@@ -22,4 +24,13 @@ func TestPriceLinesByHand(t *testing.T) {
 	if want := []int64{2, 138_888, 1, 67_114}; !slices.Equal(parks, want) {
 		t.Errorf("%v, want %v", parks, want)
 	}
+}
+
+func TestPriceLinesBeginWithTheLargestGroupAndEndAtABan(t *testing.T) {
+	w := worldOfG1(t, 1)
+	w.node("n2", "north", "g2", 2)
+	w.run()
+	expect.Equal(t, "first model", w.composed().PriceLines()[0].Model, "g2")
+	w.set(banOfAllMining)
+	expect.Equal(t, "lines under a ban", w.composed().PriceLines(), nil)
 }

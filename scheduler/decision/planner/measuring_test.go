@@ -4,9 +4,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -227,4 +229,41 @@ func TestAnASICWithAProfileButNoCoinMinesOn(t *testing.T) {
 	check("after the cap", true)
 	w.set("kind: Calendar\nname: rule\nterritory: DE\nforbids: [mine]\nfrom: 2026-01-01\n")
 	check("under a ban", false)
+}
+
+func TestATrialLeadsTheBestKnownUseAndARunningTrialTwice(t *testing.T) {
+	b := worldOfG1(t, 1).composed()
+	trial := cell{option: market.Option{ID: "new", Trial: true}, money: market.Money{PerHour: market.PerHour{Energy: 20_000}}}
+	earns := func(id workload.OptionID, gross workload.Rate, banned bool) cell {
+		return cell{option: market.Option{ID: id}, money: market.Money{PerHour: market.PerHour{Gross: gross}}, banned: banned}
+	}
+	mb := miningBuilder{sites: b.sites,
+		mining:  &mining{cells: []cell{trial, trial, earns("known", 5000, false), earns("banned", 9000, true), earns("fails", 9000, false)}},
+		numbers: []decide.MiningCell{{WattsMeter: 400, HaircutPPM: 1, EnterMicro: 1}, {WattsMeter: 400, Current: 1}, {}, {}, {}}}
+	mb.favourTrials(&class{site: "north", cohort: &cohort{key: classKey{fails: "fails"}}}, 0)
+	expect.Equal(t, "trials", mb.numbers[:2], []decide.MiningCell{
+		{WattsMeter: 400, GrossMicroPerHour: 20_000 + 5000 + 2000},
+		{WattsMeter: 400, GrossMicroPerHour: 20_000 + 5000 + 2*2000, Current: 1},
+	})
+}
+
+func TestNoPlanIsHeldFromBeforeATrialUntilAfterIt(t *testing.T) {
+	w := newWorld(t, realMiners)
+	w.drop(config.KindPool, "kas")
+	w.realNode("n", "g9", "", 1)
+	w.node("other", "north", "g1", 1)
+	expect.Equal(t, "gap before", w.composed().Problem.Policy.HoldGapPPM, 0)
+	expect.Equal(t, "trial of the known model", w.composed().mining.trialOf(1), decide.None)
+	w.run()
+	w.measure("n/0", 40e9, 330)
+	expect.Equal(t, "gap at its end", w.composed().Problem.Policy.HoldGapPPM, 0)
+	w.run()
+	expect.Equal(t, "gap afterwards", w.composed().Problem.Policy.HoldGapPPM, holdGapPPM)
+}
+
+func TestATrialThatAnOfferDelaysSaysSo(t *testing.T) {
+	w := newWorld(t, realMiners, reliefDoc("5kW", "1"))
+	w.realNode("n", "g9", "", 1)
+	w.run()
+	w.wantReason("parked", workload.CodeOffer)
 }

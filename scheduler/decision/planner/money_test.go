@@ -4,7 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/tariff"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -97,4 +99,43 @@ func TestUnsupportedTargetsAreNamed(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestTheBaselinesCountIdleDevicesNodesAndTheGridsPay(t *testing.T) {
+	w := newWorld(t, hashprice("0.24"), overrideNamed("o", "use: train, scope: {node: n2}"),
+		"{kind: Calendar, name: grid, site: north, reduce: {to: 829W}, credit: 87600 USD/MW-year}",
+		northHaving("power: {cap: 1829W, cooling: {pue: 1.0}}"))
+	w.server("n1", 10, 10)
+	w.node("n2", "north", "g1", 1)
+	mining, parked := w.composed().Counterfactuals()
+	// Rest draws 140 W, and each miner of RVN 230 W more. A third would be one watt too much.
+	const credit = 10_000
+	expect.Equal(t, "parked", parked, market.PerHour{Gross: credit, Energy: 140 * 50})
+	expect.Equal(t, "mining", mining, market.PerHour{Gross: credit + 2*20_000, Energy: (140 + 2*230) * 50})
+}
+
+func TestTheMiningBaselineMinesAtALossButObeysBansAndCaps(t *testing.T) {
+	for policy, want := range map[string]workload.Rate{price("0.2"): 25_000 - 40_000, banOfAllMining: -1000, curtail("0W"): -1000} {
+		w := worldOfG1(t, 1)
+		w.run()
+		w.set(policy)
+		got, _ := w.composed().Baseline()
+		expect.Equal(t, policy, got, want)
+	}
+}
+
+func TestAFrozenMinerPaysLeviesAndDemandCharges(t *testing.T) {
+	// January has 744 hours, so either adds a cent to each kWh.
+	for _, charge := range []string{levyOfOneCent, peakDoc("7.44")} {
+		w := worldOfG1(t, 1, charge)
+		w.run()
+		w.set(overrideNamed("o", "freeze: true, scope: {node: n1}"))
+		_, energy := w.decidedRound().Money()
+		expect.Equal(t, charge, energy, 200*60)
+	}
+}
+
+func TestAnUnknownSiteHasNoCap(t *testing.T) {
+	got, _ := newWorld(t).composed().SiteCap("nowhere")
+	expect.Equal(t, "cap", got, -1)
 }

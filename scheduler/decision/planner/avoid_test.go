@@ -1,0 +1,54 @@
+package planner
+
+import (
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func (w *world) failedJustNowOn(id workload.JobID, nodes ...string) {
+	w.patchJob(id, func(j *state.Job) {
+		j.NotBefore = w.at
+		for i, node := range nodes {
+			why := workload.Why(workload.CodeExit, workload.FigNode.Of(node))
+			j.Attempts = append(j.Attempts, state.Attempt{Number: i + 2, Phase: workload.Exited, Code: 1, Created: w.at, Ended: w.at, Reason: why})
+		}
+	})
+}
+
+func TestAJobAvoidsTheNodesOfItsLatestFailuresForAWhile(t *testing.T) {
+	w := worldOfG1(t, 1)
+	w.node("n2", "north", "g1", 1)
+	w.node("n3", "north", "g1", 1)
+	id := w.submitBound(1, "1", "n1", "n2")
+	w.failedJustNowOn(id, "n2", "", "n1") // No node caused the second end.
+	expect.Equal(t, "failed on", w.composed().failedOn(w.s.Jobs.At(id)), []workload.NodeID{"n1"})
+	expect.Equal(t, "nodes at first", w.composed().Inventory.Local, [][]int{{1}})
+	w.pass(state.StrikeTTL)
+	expect.Equal(t, "nodes later", w.composed().Inventory.Local, [][]int{{0, 1}})
+}
+
+func TestASlowGPUIsOfferedOnlyAfterAWaitOrAFailure(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*world)
+		want   []int
+	}{
+		"new":                    {func(*world) {}, []int{0}},
+		"has waited":             {func(w *world) { w.patchJob(1, func(j *state.Job) { j.Reason = workload.Why(workload.CodePrice) }) }, []int{0, 1}},
+		"failed on the fast GPU": {func(w *world) { w.failedJustNowOn(1, "n1") }, []int{1}},
+		"the fast GPU must mine": {func(w *world) { w.set(overrideNamed("o", "use: mine, scope: {node: n1}")) }, []int{1}},
+	} {
+		w := worldOfG1(t, 1)
+		w.node("n2", "north", "g1", 1)
+		w.judge("n2/0", overheats)
+		w.submit("single", 1, "1")
+		c.change(w)
+		var got []int
+		for _, o := range w.composed().Problem.Offers {
+			got = append(got, o.Class)
+		}
+		expect.Equal(t, name, got, c.want)
+	}
+}

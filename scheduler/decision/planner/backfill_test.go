@@ -1,0 +1,61 @@
+package planner
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestAWeakerJobTakesHeldGPUsOnlyIfItEndsInTime(t *testing.T) {
+	for name, c := range map[string]struct {
+		runs, limit time.Duration
+		bid         string
+		want        int
+	}{
+		"ends just in time":           {1, time.Hour - startMargin, "1", workload.MaxGang},
+		"ends too late":               {1, time.Hour - startMargin + time.Second, "1", 0},
+		"has no limit":                {1, 0, "1", 0},
+		"is stronger":                 {1, 0, "3", workload.MaxGang},
+		"the gang's start is unknown": {0, time.Minute, "1", 0},
+	} {
+		w := newWorld(t)
+		w.nodeBusyFor("n1", "g1", 2, c.runs)
+		w.submit("gang", 2, "2")
+		id := w.submit("small", 1, c.bid, limitedTo(c.limit))
+		expect.Equal(t, name, w.composed().gangHolds.admittedWidth(id, 0), c.want)
+	}
+}
+
+func TestAJobThatIsHeldBackLearnsForWhomAndHowLong(t *testing.T) {
+	w := newWorld(t)
+	w.nodeBusyFor("n1", "g1", 2, 1)
+	gang := w.submit("gang", 2, "2")
+	id := w.submit("small", 1, "1")
+	expect.Equal(t, "reason", w.composed().offering.waits[id], workload.Why(workload.CodeReserved, workload.FigForJob.Of(int64(gang)),
+		workload.FigGang.Of(2), workload.FigFreeOfIt.Of(1), workload.FigStartsBy.Of(freeAfterHours(1))))
+}
+
+// Each of three nodes has three of four GPUs free, and two gangs wait for a whole node each.
+func TestWeakerJobsShareWhatTheHoldsLeaveByStrength(t *testing.T) {
+	w := newWorld(t)
+	for i, node := range []workload.NodeID{"n1", "n2", "n3"} {
+		w.node(string(node), "north", "g1", 4)
+		id := w.submitBound(1, "1", node)
+		w.patchJob(id, func(j *state.Job) { j.Spec.Limits.Time = time.Duration(i+1) * time.Hour })
+	}
+	w.node("other", "north", "g2", 1)
+	w.run()
+	w.submit("first-gang", 4, "9", sharesOfNodes(4))
+	w.submit("second-gang", 4, "7", sharesOfNodes(4), limitedTo(time.Minute))
+	last := w.submit("last", 1, "1")
+	elastic := w.submit("elastic", 1, "2", func(s *workload.Spec) { s.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2, Step: 1} })
+	between := w.submit("between", 1, "8")
+	w.submit("elsewhere", 1, "3", onlyOnModel("g2"))
+	b := w.composed()
+	expect.Equal(t, "admitted", b.gangHolds.admitted, map[leeway]int{{between, 0}: 9 - 3, {elastic, 0}: 9 - 6 - 1, {last, 0}: 0})
+	expect.Equal(t, "nodes behind one gang", b.Inventory.Local[b.offering.jobAt[between]], []int{1, 2, 3})
+	expect.Equal(t, "nodes behind both", b.Inventory.Local[b.offering.jobAt[elastic]], []int{2, 3})
+}

@@ -1,0 +1,20 @@
+package planner
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestAClaimCountsPrioritySparenessAndWholeStepsOfWaiting(t *testing.T) {
+	w := worldOfG1(t, 1)
+	id := w.submit("low", 1, "1", low)
+	w.patchJob(id, func(j *state.Job) { j.Standing.Spare = true })
+	w.pass(6*time.Hour + 9*time.Minute)
+	want := claim{bid: 1_000_000, factor: workload.One / 4, age: workload.One / 4, waited: 369 * minute}
+	expect.Equal(t, "claim", w.composed().claimOf(w.s.Jobs.Ref(id)), want)
+	expect.Equal(t, "bid that scales the age", w.composed().agingBid(7), 7)
+}

@@ -1,0 +1,28 @@
+package planner
+
+import (
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestAGuaranteeCoversNoSpareReplica(t *testing.T) {
+	w := worldOfG1(t, 3, tenant("default", 3, 0))
+	runs := w.submit("runs", 1, "1")
+	w.run()
+	waits, needed := w.submit("waits", 1, "1"), w.submit("needed", 1, "1")
+	for _, id := range []workload.JobID{runs, waits} {
+		w.patchJob(id, func(j *state.Job) { j.Standing.Spare = true })
+	}
+	expect.Equal(t, "covered", w.composed().queue.owed, map[workload.JobID]bool{needed: true})
+}
+
+func TestOnlyAGuaranteedJobStartsAgainstAnyDemandCharge(t *testing.T) {
+	w := worldOfG1(t, 2, tenant("lab", 1, 0), peakDoc("5000"))
+	w.submit("covered", 1, "0.1", of("lab"))
+	w.submit("borrows", 1, "0.1")
+	w.run()
+	w.wantUses(map[string]int{"job 1": 1, "parked": 1})
+}
