@@ -247,7 +247,7 @@ func (zs *zones) cappedBy(z int) (by string, from, until workload.Instant) {
 		if o.Power == nil || o.Power.To != zs.list[z].capW {
 			continue
 		}
-		if s := o.Scope; s == nil || ((s.Site == "" || s.Site == k.site) && s.Hall == k.hall && s.Rack == k.rack && s.Node == k.node && s.Device == k.device) {
+		if k.namedBy(o.Scope) {
 			return doc.Name, o.From, o.Until
 		}
 	}
@@ -260,6 +260,17 @@ func (zs *zones) cappedBy(z int) (by string, from, until workload.Instant) {
 		}
 	}
 	return by, 0, 0
+}
+
+// namedBy reports whether an override's scope names the zone. That of a node or device need not say where it stands.
+func (k zoneKey) namedBy(s *config.Scope) bool {
+	switch levelOf(s) {
+	case ofDevice:
+		return s.Device == k.device
+	case ofNode:
+		return s.Node == k.node && k.device == ""
+	}
+	return s == nil || ((s.Site == "" || s.Site == k.site) && s.Hall == k.hall && s.Rack == k.rack && k.node == "" && k.device == "")
 }
 
 const yearAhead = 366 * 24 * workload.HourMillis

@@ -3,7 +3,9 @@ package planner
 import (
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -90,4 +92,75 @@ func TestCapSaysItsFigures(t *testing.T) {
 		"The job needs 2400 W, but only 1500 W are free, enough for 4 GPUs."; text != want {
 		t.Errorf("got  %s\nwant %s", text, want)
 	}
+}
+
+func TestARefusalNamesTheWidestGangThatFits(t *testing.T) {
+	racks := func(list string) string {
+		return northHaving("power: {cooling: {pue: 1.0}, halls: [{name: h, racks: [" + list + "]}]}")
+	}
+	for name, c := range map[string]struct {
+		policy string
+		gang   workload.Gang
+		want   string
+	}{
+		"at the tenant's limit":                {tenant("default", 1, 1), workload.Gang{GPUs: 2}, ""},
+		"the larger group":                     {southSite, workload.Gang{GPUs: 9}, "ask for at most 8 GPUs"},
+		"only one model":                       {southSite, workload.Gang{GPUs: 3, Models: []workload.ModelName{"g2"}}, "ask for at most 2 GPUs"},
+		"an absent model is refused elsewhere": {southSite, workload.Gang{GPUs: 1, Models: []workload.ModelName{"g7"}}, ""},
+		"nodes too small":                      {southSite, workload.Gang{GPUs: 5, PerNode: 5}, "ask for fewer GPUs per node"},
+		"no power":                             {cappedAt("400W"), workload.Gang{GPUs: 1, PerNode: 1}, "nothing fits"},
+		"unknown draw":                         {cappedAt("400W") + "---\n" + g1WithoutJobs, workload.Gang{GPUs: 4}, ""},
+		"racks without caps":                   {racks("{name: a}, {name: b}"), workload.Gang{GPUs: 8}, ""},
+		"a capped rack stands apart":           {racks("{name: a, cap: 9kW}, {name: b}"), workload.Gang{GPUs: 8}, "ask for at most 4 GPUs"},
+		"another rack's cap":                   {racks("{name: a, cap: 100W}, {name: b, cap: 1200W}"), workload.Gang{GPUs: 4}, ""},
+	} {
+		w := newWorld(t, c.policy)
+		w.node("n0", "north", "g2", 2)
+		w.node("n1", "north/h/a", "g1", 4)
+		w.node("n2", "north/h/b", "g1", 4)
+		w.node("n3", "nowhere", "a1", 1)
+		got := ""
+		if err := CapacityOf(w.s.View(), w.s.Effective()).CheckFits(workload.Spec{Tenant: "default", Gang: c.gang}); err != nil {
+			got = err.Next[:strings.IndexAny(err.Next, ",;")]
+		}
+		expect.Equal(t, name, got, c.want)
+	}
+}
+
+func TestALoweredCapNamesItsDocumentAndItsEnd(t *testing.T) {
+	w := newWorld(t, southSite, northHaving("power: {cap: 9kW, halls: [{name: h, cap: 1kW, racks: [{name: r, cap: 1kW}]}]}"),
+		"{kind: Calendar, name: call, site: north, reduce: {to: 1kW}, window: {hours: '11:00-15:00'}}",
+		overrideNamed("a-mines", "scope: {site: north}, use: mine"),
+		overrideNamed("b-loose", "scope: {site: north}, power: {to: 2kW}"),
+		overrideNamed("card", "scope: {device: n1/0}, power: {to: 1kW}"),
+		overrideNamed("node", "scope: {node: n1}, power: {to: 1kW}"),
+		overrideNamed("rack", "scope: {site: north, hall: h, rack: r}, power: {to: 1kW}"),
+		overrideNamed("south", "scope: {site: south}, power: {to: 1kW}, until: '2026-01-15T13:00:00Z'"))
+	w.node("n1", "north/h/r", "g1", 2)
+	w.node("s1", "south", "g1", 1)
+	type cause struct {
+		by    string
+		until workload.Instant
+	}
+	zs, got := w.composed().zones, map[string]cause{}
+	for z := range zs.list {
+		by, _, until := zs.cappedBy(z)
+		got[zs.name(z)] = cause{by, until}
+	}
+	expect.Equal(t, "causes", got, map[string]cause{
+		"north": {"call", start.Add(3 * time.Hour)}, "north/h": {}, "north/h/r": {by: "rack"},
+		"n1": {by: "node"}, "n1/0": {by: "card"}, "south": {"south", start.Add(time.Hour)},
+	})
+}
+
+func TestAJobUnderACapOfZeroLearnsItsPeriod(t *testing.T) {
+	w := worldOfG1(t, 2, announce("{site: north}", "0W"))
+	w.submit("gang", 2, "1")
+	expect.Equal(t, "widest gang before the cap", w.composed().widestUnder(0, 0, 300, 0), 2)
+	w.pass(time.Hour)
+	b := w.composed()
+	expect.Equal(t, "reason", b.whyCapped(0, b.offering.offers[0]), workload.Why(workload.CodeCap, workload.FigZone.Of("north"),
+		workload.FigNeedsPower.Of(600), workload.FigMayDraw.Of(0), workload.FigPowerLeft.Of(0), workload.FigWouldFit.Of(0),
+		workload.FigLoweredBy.Of("grid"), workload.FigLoweredSince.Of(w.at), workload.FigUntil.Of(w.at.Add(time.Hour))))
+	expect.Equal(t, "widest gang that draws no more than at rest", b.widestUnder(0, 0, 20, 0), 2)
 }
