@@ -24,7 +24,6 @@ type group struct {
 	key    groupKey
 	kind   state.Device // kind is a sample device.
 	nodes  map[workload.NodeID]int
-	n      int
 	listed bool // listed says that a node still reports one of the devices.
 }
 
@@ -60,7 +59,6 @@ func CapacityOf(v *state.View, policy config.Effective) *Capacity {
 			c.groups = append(c.groups, group{key: k, kind: d, nodes: map[workload.NodeID]int{}})
 		}
 		c.groups[i].nodes[d.Node]++
-		c.groups[i].n++
 		c.groups[i].listed = c.groups[i].listed || d.Use.Kind != workload.Offline
 	}
 	return c
