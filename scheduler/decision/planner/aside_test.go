@@ -89,3 +89,27 @@ func TestAGuestsGPUCountsAtWorkAndOpensOnlyToALoan(t *testing.T) {
 	expect.Equal(t, "excluded while a loan waits", b.excluded.has("n1/0"), false)
 	expect.Equal(t, "coins on offer", len(b.Problem.Mining), 0)
 }
+
+func TestAnUnfitASICThatSluiceManagesKeepsItsFault(t *testing.T) {
+	w := newWorld(t, banOfAllMining)
+	w.node("n1", "north", "a1", 1)
+	w.judge("n1/0", sick(workload.Failing))
+	expect.Equal(t, "reason", w.composed().excluded.fixed["n1/0"].Code, workload.CodeUnhealthy)
+}
+
+func TestAGPUThatCannotMineStillRunsJobs(t *testing.T) {
+	w := worldOfG1(t, 1, "{kind: DeviceProfile, model: g1, idle: 20W, training: {speed: 1.0, power: 300W}}")
+	w.submit("job", 1, "1")
+	w.run()
+	w.wantUses(map[string]int{"job 1": 1})
+}
+
+func TestAFrozenReplicaCountsForItsTenantUntilItsNodeIsSilent(t *testing.T) {
+	w := worldOfG1(t, 1)
+	w.serve(1, 1_000_000)
+	w.run()
+	w.set(halt)
+	expect.Equal(t, "frozen", w.composed().excluded.outside["default"], 1)
+	w.do(state.Command{Silent: &state.NodesSilent{Nodes: []workload.NodeID{"n1"}}})
+	expect.Equal(t, "silent", w.composed().excluded.outside["default"], 0)
+}

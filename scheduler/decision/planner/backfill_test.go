@@ -59,3 +59,15 @@ func TestWeakerJobsShareWhatTheHoldsLeaveByStrength(t *testing.T) {
 	expect.Equal(t, "nodes behind one gang", b.Inventory.Local[b.offering.jobAt[between]], []int{1, 2, 3})
 	expect.Equal(t, "nodes behind both", b.Inventory.Local[b.offering.jobAt[elastic]], []int{2, 3})
 }
+
+func TestOnlyUnderEnforcedLimitsDoesNoHoldDelayAGuarantee(t *testing.T) {
+	for policy, want := range map[string]int{enforcedLimits: workload.MaxGang, southSite: 0} {
+		w := newWorld(t, policy, tenant("default", 4, 9))
+		w.nodeBusyFor("n1", "g1", 2, 1)
+		w.submit("gang", 2, "1")
+		covered, borrows := w.submit("covered", 1, "1"), w.submit("borrows", 1, "1")
+		holds := w.composed().gangHolds
+		expect.Equal(t, "covered under "+policy, holds.admittedWidth(covered, 0), want)
+		expect.Equal(t, "borrowing under "+policy, holds.admittedWidth(borrows, 0), 0)
+	}
+}

@@ -89,3 +89,8 @@ func TestATenantsLimitIsNamedWhereItBinds(t *testing.T) {
 	w.submitSingles(2, "1")
 	expect.Equal(t, "limits", w.decidedRound().Binds(), []string{"Tenant/default"})
 }
+
+func TestAQuotaThatSavesForCheaperHoursIsNamed(t *testing.T) {
+	w := worldOfG1(t, 4, quotaSite("4kWh", "day"), dearAfternoon)
+	expect.Equal(t, "limits", w.decidedRound().Binds(), []string{"energyQuota of north"})
+}

@@ -90,3 +90,11 @@ func TestARunningReservationIsCommittedOnce(t *testing.T) {
 	w.wantPhase(workload.Active, id)
 	expect.Equal(t, "committed", w.composed().budgets.byTenant["lab"].Committed(), 100_000)
 }
+
+func TestAShortBudgetWithholdsOnlyQueuedJobs(t *testing.T) {
+	w := worldOfG1(t, 3, poorTenant)
+	w.submit("runs", 1, "1", ofLab(40*time.Hour))
+	w.run()
+	w.submitSingles(2, "1", ofLab(40*time.Hour))
+	expect.Equal(t, "withheld", w.decidedRound().Board.terms.withheld, map[workload.JobID]bool{3: true})
+}

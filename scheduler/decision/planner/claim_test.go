@@ -18,3 +18,10 @@ func TestAClaimCountsPrioritySparenessAndWholeStepsOfWaiting(t *testing.T) {
 	expect.Equal(t, "claim", w.composed().claimOf(w.s.Jobs.Ref(id)), want)
 	expect.Equal(t, "bid that scales the age", w.composed().agingBid(7), 7)
 }
+
+func TestTimeBeforeNotBeforeIsAWaitInAClusterOfOneTenant(t *testing.T) {
+	w := worldOfG1(t, 1)
+	id := w.submit("later", 1, "1", func(s *workload.Spec) { s.NotBefore = start.Add(time.Hour) })
+	w.pass(2 * time.Hour)
+	expect.Equal(t, "waited", w.composed().claimOf(w.s.Jobs.Ref(id)).waited, 120*minute)
+}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func TestAJobFinishesOnADrainedNodeUnlessItsGPUMustMine(t *testing.T) {
@@ -23,4 +24,19 @@ func TestAJobFinishesOnADrainedNodeUnlessItsGPUMustMine(t *testing.T) {
 		fixed := slices.Collect(maps.Keys(w.composed().excluded.fixed))
 		expect.Equal(t, order, slices.Equal(fixed, w.current(id).Devices), want)
 	}
+}
+
+func TestADrainStopsAJobThatHasNotStartedButNoNetworkMiner(t *testing.T) {
+	w := worldOfG1(t, 1)
+	w.run()
+	id := w.submit("starts", 1, "1")
+	w.step()
+	w.node("n2", "north", "a1", 1)
+	w.drain(state.DrainTerms{}, "n1", "n2")
+	b := w.composed()
+	expect.Equal(t, "reason", b.excluded.ends[id].Code, workload.CodeDrain)
+	remote := w.s.Devices.At("n2/0")
+	remote.Seat.Address = "miner.invalid"
+	_, stops := b.whyDrained(remote)
+	expect.Equal(t, "the network miner stops", stops, false)
 }

@@ -104,3 +104,9 @@ func TestTheRulesInQuestionComeLastAndOtherTargetsBeforeThem(t *testing.T) {
 	}
 	expect.Equal(t, "order", got, []string{"north", "lab", "b", "c", "a"})
 }
+
+func TestASuggestedShareIsRoundedToTheSideThatHolds(t *testing.T) {
+	w := worldOfG1(t, 3, tenant("lab", 1, 0), targetHaving("use: training, measure: devices, max: 10%"))
+	got := Conflicts(w.s.View(), w.docs, []config.Key{{Kind: config.KindTarget, Name: "t"}}, w.at)
+	expect.Equal(t, "advice", got[0].Next, "max 33.34 % in Target/t would do")
+}

@@ -231,3 +231,21 @@ func TestAnExchangePacksWholeSharesOfNodes(t *testing.T) {
 	expect.Equal(t, "two of each node", s.pack([]int{5, 4, 2, 1, 0}, 4, 2), []int{0, 1, 4, 5})
 	expect.Equal(t, "a broken share", s.pack([]int{4, 2, 1, 0}, 4, 2), nil)
 }
+
+func TestNoExchangeTakesATenantOverItsLimit(t *testing.T) {
+	w := worldOfG1(t, 2, tenant("default", 0, 1), tenant("lab", 0, 1))
+	w.submit("own", 1, "5")
+	w.submit("cheap", 1, "1", of("lab"))
+	w.run()
+	w.submitBound(1, "9", "n1")
+	expect.Equal(t, "exchanges", w.composed().exchanges, nil)
+}
+
+func TestNoExchangeGivesAJobAnotherModel(t *testing.T) {
+	w := worldOfG1(t, 1)
+	w.submit("cheap", 1, "1")
+	w.run()
+	w.pass(time.Hour)
+	w.patchJob(w.submitBound(1, "9", "n1"), func(j *state.Job) { onlyOnModel("g2")(&j.Spec) })
+	expect.Equal(t, "exchanges", w.composed().exchanges, nil)
+}

@@ -169,3 +169,59 @@ func TestASlightlyBetterCoinDoesNotPayForItsWarmup(t *testing.T) {
 	expect.Equal(t, "reason", alt.Reason.Code, workload.CodeStable)
 	expect.Equal(t, "net to pass", alt.WouldWinAt, nil)
 }
+
+func TestAJobThatItsTenantNoLongerAdmitsSaysSo(t *testing.T) {
+	w := sharedWorld(t, "borrow: 9 GPU", "borrow: 9 GPU")
+	w.node("n1", "north", "g1", 1)
+	id := w.submit("barred", 1, "1", of("red"))
+	w.drop(config.KindTenant, "red")
+	var got []workload.Code
+	for _, why := range w.decidedRound().ExplainJob(id).Reasons {
+		got = append(got, why.Code)
+	}
+	expect.Equal(t, "reasons", got, []workload.Code{workload.CodeTenant})
+}
+
+func TestAJobBehindAHoldLearnsTheBidThatPassesTheGang(t *testing.T) {
+	w := newWorld(t)
+	w.nodeBusyFor("n1", "g1", 2, 1)
+	w.submit("gang", 2, "2")
+	id := w.submit("small", 1, "1")
+	if got := w.decidedRound().ExplainJob(id).BreakEvenBid; got <= 2_000_000 || got > 2_010_000 {
+		t.Errorf("got a bid of %d, want up to 0.5 %% above the gang's 2000000", got)
+	}
+}
+
+func TestAJobThatGivesWayHasNoReasonToRun(t *testing.T) {
+	w := worldOfG1(t, 1)
+	id := w.submit("cheap", 1, "1")
+	w.run()
+	w.submit("rich", 1, "9")
+	expect.Equal(t, "reasons", w.decidedRound().ExplainJob(id).Reasons, nil)
+}
+
+func TestADeviceShowsALimitedNumberOfJobs(t *testing.T) {
+	w := worldOfG1(t, maxJobsShown+1)
+	w.submitSingles(maxJobsShown+1, "1")
+	expect.Equal(t, "uses beside rest and two coins", len(w.explainedDevice("n1/0").Alternatives)-3, maxJobsShown)
+}
+
+func TestABetterCoinNamesTheCeilingThatKeepsItOut(t *testing.T) {
+	w := worldOfG1(t, 1, targetHaving("use: coin/KAS, measure: devices, max: 0%"))
+	w.run()
+	w.pass(time.Hour)
+	why := alternativesByUse(w.explainedDevice("n1/0"))["KAS"].Reason
+	expect.Equal(t, "reason", why.Code, workload.CodeTarget)
+	expect.Equal(t, "target", why.Text(workload.FigTarget), "t")
+}
+
+func TestACoinThatTiesHasToNetMore(t *testing.T) {
+	w := worldOfG1(t, 1, withWarmup)
+	w.run()
+	w.set(hashprice("0.48")) // Both coins gross 0.02 USD/h at 200 W.
+	x := w.explainedDevice("n1/0")
+	x.DecidedBy("t")
+	alt, want := alternativesByUse(x)["RVN"], workload.FigNetAbove.Of(10_000)
+	expect.Equal(t, "reason", alt.Reason, workload.Why(workload.CodePrice, workload.FigNetsLessBy.Of(0)))
+	expect.Equal(t, "net to pass", alt.WouldWinAt, &want)
+}

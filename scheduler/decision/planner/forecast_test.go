@@ -70,5 +70,6 @@ func TestAForecastCountsTheFreeGPUsOfANode(t *testing.T) {
 	w.nodeBusyFor("n1", "g1", 2, 0, 0)
 	w.nodeBusyFor("n2", "g1", 2, 1)
 	gang := w.submit("gang", 2, "1", sharesOfNodes(2))
-	expect.Equal(t, "forecast", w.decidedRound().Forecast(), map[workload.JobID]Expected{3: {End: freeAfterHours(1)}, gang: {Start: freeAfterHours(1), Before: 1}})
+	expect.Equal(t, "forecast", w.decidedRound().Forecast(),
+		map[workload.JobID]Expected{3: {End: freeAfterHours(1)}, gang: {Start: freeAfterHours(1), Before: 1}})
 }

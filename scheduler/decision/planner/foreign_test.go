@@ -81,3 +81,12 @@ func TestAGPUWithAForeignProcessParksInsteadOfChangingItsWork(t *testing.T) {
 		expect.Equal(t, "starts", len(p.Starts), 0)
 	}
 }
+
+func TestNoOrdinaryJobStartsBesideAGuest(t *testing.T) {
+	w := worldOfG1(t, 1)
+	w.offers("n1", workload.GuestSlurm, 1)
+	w.judge("n1/0", stray)
+	p := state.Plan{Starts: []state.Start{{Job: w.submit("job", 1, "1"), Devices: []state.Seat{{Device: "n1/0"}}}}}
+	w.composed().parkForeign(&p)
+	expect.Equal(t, "starts", len(p.Starts), 0)
+}

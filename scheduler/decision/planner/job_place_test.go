@@ -179,7 +179,8 @@ func TestAQuoteForAJobThatMustWaitNamesItsBestClassAndItsStart(t *testing.T) {
 func TestAQuoteNamesTheFreeGPUThoughABusyOneWouldPayMore(t *testing.T) {
 	w := worldOfG1(t, 1)
 	w.nodeBusyFor("n2", "g2", 1, 1)
-	spec := workload.Spec{Name: "quoted", Run: workload.Run{Command: []string{"true"}}, Gang: workload.Gang{GPUs: 1}, Limits: workload.Limits{Time: time.Hour}}
+	spec := workload.Spec{Name: "quoted", Run: workload.Run{Command: []string{"true"}}, Gang: workload.Gang{GPUs: 1},
+		Limits: workload.Limits{Time: time.Hour}}
 	p, err := w.decidedRound().PlaceJob(w.s.View(), spec, w.at, w.at)
 	expect.NoError(t, err)
 	expect.Equal(t, "model", p.Model, "g1")

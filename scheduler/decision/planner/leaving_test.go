@@ -75,24 +75,23 @@ func TestOnlyAJobThatLostANodeReturnsToItsGPUs(t *testing.T) {
 	}
 }
 
-func TestAJobWaitsForASavingGPURatherThanStopAnother(t *testing.T) {
-	for _, arrivals := range []int{1, 2} {
-		w := worldOfG1(t, 1+arrivals)
-		cheap := w.submit("cheap", 1, "0.5")
-		w.run()
-		for _, id := range w.s.DeviceIDs() {
-			w.patchDevice(id, func(d *state.Device) { d.Leaving = 99 })
-		}
-		w.submitSingles(arrivals, "5")
-		r := w.decidedRound()
-		expect.Equal(t, "the running job stops", r.Stops(cheap), false)
-		expect.Equal(t, "jobs that wait for a save", r.countWaiters(), arrivals)
-	}
-}
-
 func TestTheOnlyGPUGoesToAJobWhileItIsBeingLeft(t *testing.T) {
 	w := worldOfG1(t, 1)
 	w.patchDevice("n1/0", func(d *state.Device) { d.Leaving = 99 })
 	w.submit("next", 1, "1")
 	expect.Equal(t, "jobs that wait for a save", w.decidedRound().countWaiters(), 1)
+}
+
+func TestNoRunningJobStopsToSpareOthersAWait(t *testing.T) {
+	w := worldOfG1(t, 2)
+	gang := w.submit("cheap", 2, "0.5")
+	w.run()
+	w.node("n2", "north", "g1", 2)
+	for _, id := range w.s.Nodes.At("n2").Devices {
+		w.patchDevice(id, func(d *state.Device) { d.Leaving = 99 })
+	}
+	w.submitSingles(2, "5")
+	r := w.decidedRound()
+	expect.Equal(t, "the running job stops", r.Stops(gang), false)
+	expect.Equal(t, "jobs that wait for a save", r.countWaiters(), 2)
 }
