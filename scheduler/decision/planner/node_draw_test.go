@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -83,5 +84,24 @@ func TestAJobMustFitItsNodesOwnDraw(t *testing.T) {
 		if (j.Phase == workload.Active) != fits || (refusal == nil) != fits {
 			t.Errorf("%d W a GPU: the job is %s and its check gives %v, want it to fit: %v", busy, j.Phase, refusal, fits)
 		}
+	}
+}
+
+func TestADeviceOutsideTheDecisionBearsItsNodesRiseWhileItWorks(t *testing.T) {
+	for name, c := range map[string]struct {
+		rule string
+		want int64
+	}{
+		"frozen": {halt, 300 + 3*200 + 4*50},
+		"parked": {"{kind: Override, name: o, use: park, scope: {site: north}, reason: r}", 4*20 + 4*10},
+	} {
+		w := newWorld(t)
+		w.server("n1", 10, 50)
+		w.submit("job", 1, "1")
+		w.run()
+		expect.Equal(t, "the cost of 40 idle watts", w.round.Board.nodeIdleCost(), 2000)
+		w.set(c.rule)
+		w.server("n2", 10, 50)
+		expect.Equal(t, name, w.leadersBoard().energy.fixedWatts("north"), c.want+4*(20+10))
 	}
 }

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -191,4 +193,201 @@ func TestOwedJobs(t *testing.T) {
 			t.Errorf("%s: a later one started %v", name, got)
 		}
 	}
+}
+
+func gangPerNode(n int) func(*workload.Spec) {
+	return func(s *workload.Spec) { s.Gang.PerNode = n }
+}
+
+func gangOfModel(model workload.ModelName) func(*workload.Spec) {
+	return func(s *workload.Spec) { s.Gang.Models = []workload.ModelName{model} }
+}
+
+// twoMiningNodes has two nodes of two g1, which mine at 800 W in all.
+func twoMiningNodes(t *testing.T, policy ...string) *world {
+	t.Helper()
+	w := newWorld(t, policy...)
+	w.node("n1", "north", "g1", 2)
+	w.node("n2", "north", "g1", 2)
+	w.run()
+	return w
+}
+
+func TestOnlyASimpleJobThatPaysStartsOnArrival(t *testing.T) {
+	w := twoMiningNodes(t)
+	id := w.submit("job", 2, "1")
+	for name, c := range map[string]struct {
+		edit   func(*state.Job)
+		starts bool
+	}{
+		"a whole node":      {func(j *state.Job) { j.Spec.Gang.PerNode = 2 }, true},
+		"due now":           {func(j *state.Job) { j.NotBefore = start }, true},
+		"due later":         {func(j *state.Job) { j.NotBefore = start + 1 }, false},
+		"one GPU a node":    {func(j *state.Job) { j.Spec.Gang.PerNode = 1 }, false},
+		"wider than a node": {func(j *state.Job) { j.Spec.Gang.GPUs = 3 }, false},
+		"elastic":           {func(j *state.Job) { j.Spec.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2, Step: 1} }, false},
+		"a replica":         {func(j *state.Job) { replicaOf("default")(&j.Spec) }, false},
+		"a checkpoint":      {func(j *state.Job) { j.CheckpointNodes = []workload.NodeID{"n1"} }, false},
+		"another model":     {func(j *state.Job) { gangOfModel("g2")(&j.Spec) }, false},
+		"the net of mining": {func(j *state.Job) { j.Spec.Value.Bid = 30_000 }, false},
+	} {
+		v, j := *w.s.View(), w.s.Jobs.At(id)
+		c.edit(&j)
+		v.Jobs = v.Jobs.Clone()
+		v.Jobs.Put(id, j)
+		p, starts := w.leaves().Insert(&v, []workload.JobID{id}, w.at)
+		expect.Equal(t, name, starts, c.starts)
+		expect.Equal(t, "stage", p.Stage, StageInserted)
+	}
+}
+
+func TestAnArrivalLeavesRoomForAnEarlierOneThatWaits(t *testing.T) {
+	for name, c := range map[string]struct {
+		rule string
+		want int
+	}{
+		"two of four GPUs":          {southSite, 2},
+		"two of the tenant's three": {tenant("default", 0, 3), 1},
+		"560 of 660 free watts":     {curtail("1460W"), 1},
+	} {
+		w := twoMiningNodes(t, c.rule)
+		o := w.leaves()
+		w.insert(o, w.submit("spread", 2, "2", gangPerNode(1)))
+		expect.Equal(t, "a job waits", o.Waits(), true)
+		w.submitSingles(3, "1")
+		expect.Equal(t, name, len(w.insert(o, 2, 3, 4)), c.want)
+	}
+}
+
+func TestAnArrivalAvoidsGPUsThatChangedSinceTheRound(t *testing.T) {
+	for name, change := range map[string]func(*world){
+		"a drain":    func(w *world) { w.drain(state.DrainTerms{}, "n2") },
+		"probation":  func(w *world) { w.judge("n2/0", sick(workload.OnProbation)) },
+		"a stranger": func(w *world) { w.judge("n2/0", stray) },
+		"a job":      func(w *world) { w.insert(w.leaves(), w.submit("other", 1, "1")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := twoMiningNodes(t)
+			o := w.leaves()
+			change(w)
+			id := w.submit("pair", 2, "1")
+			w.insert(o, id)
+			expect.Equal(t, "nodes", w.nodesOf(id), "[n1]")
+			starts := w.insert(o, w.submit("single", 1, "1"))
+			expect.Equal(t, "the other GPU of n2 is open", len(starts) == 1, name != "a drain")
+		})
+	}
+}
+
+func TestNoArrivalFollowsAnOwedJobThatDoesNotFit(t *testing.T) {
+	w := twoMiningNodes(t)
+	o := w.leaves()
+	o.Owe(w.submit("wide", 3, "1"))
+	w.insert(o)
+	expect.Equal(t, "starts", w.insert(o, w.submit("single", 1, "1")), nil)
+}
+
+func TestOpeningsEndWithTheirPolicy(t *testing.T) {
+	w := twoMiningNodes(t)
+	o := w.leaves()
+	w.set(southSite)
+	expect.Equal(t, "starts", w.insert(o, w.submit("job", 1, "1")), nil)
+	expect.Equal(t, "new openings", w.leaves(), nil)
+}
+
+func TestARuleThatWeighsAllUsesLeavesNoOpenings(t *testing.T) {
+	for _, rule := range []string{cluster("maxMoves: 9"), targetHaving("use: mining, measure: devices, min: 10%")} {
+		expect.Equal(t, rule, twoMiningNodes(t, rule).leaves(), nil)
+	}
+}
+
+func TestAnArrivalPassesItsElderOnlyWithAHigherBid(t *testing.T) {
+	w := twoMiningNodes(t, poorTenant)
+	w.submit("endless", 1, "1", of("lab"))
+	w.run()
+	for bid, want := range map[string]int{"0.9": 0, "1.1": 1} {
+		expect.Equal(t, "starts at "+bid, len(w.insert(w.leaves(), w.submit("short", 1, bid, ofLab(time.Hour)))), want)
+	}
+}
+
+func TestAFrozenJobCountsAgainstItsTenantsArrivals(t *testing.T) {
+	w := newWorld(t, tenant("default", 0, 1))
+	w.node("n1", "north", "g1", 1)
+	w.submit("frozen", 1, "1")
+	w.run()
+	w.node("n2", "north", "g1", 1)
+	w.set("{kind: Override, name: f, scope: {node: n1}, freeze: true, reason: r}")
+	w.run()
+	expect.Equal(t, "starts", w.insert(w.leaves(), w.submit("job", 1, "1")), nil)
+}
+
+func TestAStartDuringARoundUsesUpItsPower(t *testing.T) {
+	w := twoMiningNodes(t, curtail("900W"))
+	first, second := w.leaves(), w.leaves()
+	w.insert(first, w.submit("first", 1, "1"))
+	id := w.submit("second", 1, "1")
+	expect.Equal(t, "starts", w.insert(w.leaves(), id), nil)
+	w.insert(second, id)
+	_, fits := w.round.Openings(w.s.View())
+	expect.Equal(t, "the round fits beside two starts", fits, false)
+}
+
+func TestAnArrivalLeavesAWaitingGangItsGPUs(t *testing.T) {
+	for _, perNode := range []int{0, 2} {
+		w := twoMiningNodes(t)
+		w.submit("running", 1, "1", protectedFor(time.Hour), limit(time.Hour))
+		w.run()
+		gang := w.submit("gang", 4, "2", gangPerNode(perNode))
+		w.run()
+		_, dated := w.s.Jobs.At(gang).Reason.Value(workload.FigStartsBy)
+		expect.Equal(t, "the gang hears its start", dated, true)
+		expect.Equal(t, fmt.Sprint("starts with perNode ", perNode), w.insert(w.leaves(), w.submit("job", 1, "1")), nil)
+	}
+}
+
+func TestOnlyARoundStartsAJobThatOutlastsAWindow(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.mustReserve(1, time.Hour, time.Hour)
+	w.run()
+	expect.Equal(t, "a protected job", w.insert(w.leaves(), w.submit("job", 1, "1", protectedFor(2*time.Hour))), nil)
+	expect.Equal(t, "a job that can leave", len(w.insert(w.leaves(), w.submit("job", 1, "1"))), 1)
+}
+
+func TestAnArrivalNeedsLikeGPUsOnOneIsland(t *testing.T) {
+	for name, edit := range map[string]func(*workload.Device){
+		"two islands": func(d *workload.Device) { d.Island = "b" },
+		"two models":  func(d *workload.Device) { d.Model = "g2" },
+	} {
+		w := twoMiningNodes(t)
+		w.judge("n1/1", edit)
+		w.judge("n2/1", edit)
+		w.run()
+		expect.Equal(t, name, w.insert(w.leaves(), w.submit("pair", 2, "1")), nil)
+	}
+}
+
+func TestAnArrivalLeavesKeptGPUsAfterAnotherHasFailed(t *testing.T) {
+	w := twoMiningNodes(t)
+	o := w.leaves()
+	w.insert(o, w.submit("wide", 3, "2"))
+	w.judge("n2/0", sick(workload.InQuarantine))
+	expect.Equal(t, "starts", w.insert(o, w.submit("single", 1, "1")), nil)
+}
+
+func TestAWaitingArrivalKeepsOnlyGPUsThatSuitIt(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.node("n3", "north", "g2", 1)
+	w.run()
+	wide, single := w.submit("wide", 3, "2", gangOfModel("g1")), w.submit("single", 1, "1", gangOfModel("g2"))
+	expect.Equal(t, "starts", w.insert(w.leaves(), wide, single), []workload.JobID{single})
+}
+
+// The cap leaves 150 W, which is what one job adds on a g2.
+func TestGPUsStayOpenAfterAGangFoundNoPowerThere(t *testing.T) {
+	w := newWorld(t, southSite, curtail("850W"))
+	w.node("n1", "north", "g2", 2)
+	w.node("s1", "south", "g1", 2)
+	w.run()
+	pair, single := w.submit("pair", 2, "2"), w.submit("single", 1, "1")
+	expect.Equal(t, "starts", w.insert(w.leaves(), pair, single), []workload.JobID{pair, single})
 }

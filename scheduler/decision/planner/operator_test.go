@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -39,4 +40,45 @@ func TestATimerStopsMinersBeforeItsWindow(t *testing.T) {
 		round, _ := rule.Compose(w.round, v, at, at).Decide(nil, decide.Budget{})
 		expect.Equal(t, lead.String()+" before the window", nameUse(round.PlannedUse("a1/0")), want)
 	}
+}
+
+// A TH/s grosses 2,000 an hour, and a watt costs 50.
+func TestTheOperatorRunsTheMostEfficientStepsFirst(t *testing.T) {
+	w := newWorld(t, southSite, miningBan, `{kind: DeviceProfile, model: a2, idle: 20W, modes: [
+ {algorithm: sha256d, hashrate: 50TH/s, power: 1020W, powerCap: 1020W}, {algorithm: sha256d, hashrate: 65TH/s, power: 1520W}]}`)
+	w.node("n1", "north", "a1", 1)
+	w.node("n2", "north", "a2", 2)
+	w.node("s1", "south", "a1", 1)
+	op := w.leadersBoard().operator()
+	list := op.allMiners("north", false)
+	expect.Equal(t, "steps", list, []miners{
+		{class: 1, count: 2, watts: 1000, net: 50_000, worth: 100_000},
+		{class: 0, count: 1, watts: 2980, net: 51_000, worth: 200_000_000 / 2980},
+		{class: 1, count: 2, watts: 500, net: 5000, worth: 60_000},
+	})
+	for watts, want := range map[int64]workload.Rate{999: 0, 1999: 55_000, 4980: 151_000} {
+		expect.Equal(t, fmt.Sprint("net within ", watts), netOf(op.fit(list, op.room(), watts)), want)
+	}
+}
+
+func TestTheOperatorUnplugsAMinerForGPUsThatGetJobs(t *testing.T) {
+	w := newWorld(t, curtail("6400W"))
+	w.node("a1", "north", "a1", 2)
+	w.node("n1", "north", "g1", 4)
+	jobs := map[GPUGroup]JobMean{{"north", "g1"}: {MicroGPUs: 1e6, Bids: 1e6}}
+	for shares, want := range map[bool]int64{false: 3000 + 20, true: decide.None} {
+		b := w.boardByRule(Rule{Operator: true, SharesPower: shares, Jobs: jobs})
+		z := b.zones.at[zoneKey{site: "north", miners: "a1"}]
+		expect.Equal(t, "the cap of plugged miners", b.headroom.capW[z], want)
+		expect.Equal(t, "the cap of running miners", b.Problem.Zones[z].CapW, want)
+	}
+}
+
+func TestTheOperatorCountsOnlyDedicatedGPUsAsMiners(t *testing.T) {
+	w := twoMiningNodes(t)
+	b := w.boardByRule(Rule{Operator: true, FixedUses: true, MiningGPUs: map[workload.DeviceID]bool{"n1/0": true}})
+	expect.Equal(t, "the miners' net above rest", netOf(b.operator().allMiners("north", true)), 16_000)
+	expect.Equal(t, "GPUs for jobs", b.operator().gpus("north"), []gpuLoad{{class: 1, fullWatts: 3 * 280}})
+	expect.Equal(t, "the miner's zone", b.zones.list[b.zones.of(w.s.Devices.At("n1/0"))].key.miners, "g1")
+	expect.Equal(t, "its neighbour's zone", b.zones.list[b.zones.of(w.s.Devices.At("n1/1"))].key.miners, "")
 }

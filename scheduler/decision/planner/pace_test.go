@@ -1,9 +1,14 @@
 package planner
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -149,4 +154,91 @@ func TestTwoGangsShareACapAtALowerSpeed(t *testing.T) {
 	w.run()
 	w.wantUses(map[string]int{"job 1": 4, "job 2": 4})
 	w.settled()
+}
+
+func TestARoundBeginsAtThePaceOfItsRunningJobs(t *testing.T) {
+	w := newWorld(t, paced, southSite, curtail("500W"))
+	w.node("n1", "north", "g1", 2)
+	w.submit("pair", 2, "1")
+	w.run()
+	b := w.leadersBoard()
+	want := []workload.Figure{workload.FigPowerLimit.Of(250), workload.FigSpeedUnderIt.Of(900_000)}
+	expect.Equal(t, "figures", b.paces.limitFigures(b.offering.offers[0]), want)
+	expect.Equal(t, "the bid that pays 0.9 USD", b.bidFor(solve.Line{BidMicro: 900_000}), 1e6)
+	expect.Equal(t, "flexible", b.flexible("north"), false)
+	expect.Equal(t, "steps at another site", b.maxSlowdown("south"), 0)
+}
+
+// The pair draws 600 W, and 400 W at its slowest.
+func TestOnlyAGangThatASlowerPaceCouldPowerAsksForIt(t *testing.T) {
+	for _, c := range []struct {
+		name, profile, cap string
+		want               bool
+	}{
+		{"it fits slower", paced, "400W", true},
+		{"it never fits", paced, "399W", false},
+		{"it runs", paced, "600W", false},
+	} {
+		w := newWorld(t, c.profile, curtail(c.cap))
+		w.node("n1", "north", "g1", 2)
+		w.submit("pair", 2, "1")
+		r := w.leadersBoard().solveChecked(nil, decide.Budget{})
+		expect.Equal(t, c.name+": needs a slower pace", r.needsSlowerPace("north"), c.want)
+		expect.Equal(t, c.name+": crowded out", r.crowdsOut("north"), c.want)
+		expect.Equal(t, "at another site", r.crowdsOut("south") || r.powerBinds("south"), false)
+	}
+}
+
+func TestPowerBindsWhereACapIsFullOrHasAPrice(t *testing.T) {
+	r := twoMiningNodes(t).round
+	for bind, want := range map[decide.RowReport]bool{
+		{Scope: "zone", Used: 9, Limit: 9}:                    true,
+		{Scope: "zone", Used: 8, Limit: 9, PriceMicroUnit: 1}: true,
+		{Scope: "zone", Used: 8, Limit: 9}:                    false,
+		{Scope: "row", Used: 9, Limit: 9}:                     false,
+	} {
+		r.Result.Binding = []decide.RowReport{bind}
+		expect.Equal(t, fmt.Sprintf("%+v", bind), r.powerBinds("north"), want)
+	}
+}
+
+func TestAnotherPaceMustGainMoreThanAThousandth(t *testing.T) {
+	b := newWorld(t).leadersBoard()
+	worth := func(micro int64) *Round { return &Round{Board: b, Result: decide.Result{ObjectiveMicroPerHour: micro}} }
+	expect.Equal(t, "1001 against 1000", worth(1001).clearlyBeats(worth(1000)), false)
+	expect.Equal(t, "1002 against 1000", worth(1002).clearlyBeats(worth(1000)), true)
+}
+
+func TestNoJobIsFlexibleBeforeAnUpgrade(t *testing.T) {
+	v := *newWorld(t).s.View()
+	v.Schema = state.Version4
+	b := base{View: &v}
+	expect.Equal(t, "flex", b.flexOf(workload.Spec{Value: workload.Value{Flex: workload.One}}), 0)
+}
+
+func TestANodeWithoutPowerLimitsTakesNoPartInAPace(t *testing.T) {
+	w := newWorld(t, paced, curtail("1kW"))
+	w.server("n1", 0, 0)
+	w.submit("gang", 4, "1")
+	w.decide()
+	expect.Equal(t, "needs a slower pace", w.round.needsSlowerPace("north"), false)
+	expect.Equal(t, "steps", w.round.Board.maxSlowdown("north"), 0)
+	b := w.round.Board.recompose(terms{pace: map[workload.SiteName]pace{"north": {all: 1}}})
+	expect.Equal(t, "figures", b.paces.limitFigures(b.offering.offers[0]), nil)
+}
+
+func TestARoundCorrectsEachGPUOfAGang(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.submit("gang", 4, "1")
+	w.run()
+	for name, edit := range map[string]func(*state.Device){
+		"a wrong price":       func(d *state.Device) { d.Work.Rate++ },
+		"a wrong power limit": func(d *state.Device) { d.Work.PowerCap = 100 },
+	} {
+		r, _ := Compose(w.viewWithDevice("n2/1", edit), w.docs, w.at, w.at).Decide(nil, decide.Budget{})
+		p, _ := r.Plan()
+		if want := w.s.Devices.At("n2/1").Work; len(p.Reasons) != 1 || *p.Reasons[0].Work != want {
+			t.Errorf("%s: got %+v, want one correction to %+v", name, p.Reasons, want)
+		}
+	}
 }

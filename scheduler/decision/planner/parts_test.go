@@ -2,6 +2,7 @@ package planner
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -36,4 +37,25 @@ func TestAJobGetsTheSmallestPartThatIsLargeEnough(t *testing.T) {
 	}
 	expect.Equal(t, "an instance, unasked and named", [2]bool{may(half, 1), may(half, 2, half)}, [2]bool{false, true})
 	expect.Equal(t, "a share, unasked, named and for a gang", [3]bool{may(shared, 1), may(shared, 1, shared), may(shared, 2, shared)}, [3]bool{false, true, false})
+}
+
+func TestAJobForWholeGPUsIsRefusedWhereOnlyPartsExist(t *testing.T) {
+	w := newWorld(t)
+	w.node("n1", "north", "g1 1of2", 2)
+	err := CapacityOf(w.s, w.s.Effective()).CheckFits(workload.Spec{Gang: workload.Gang{GPUs: 1}})
+	if err == nil || !strings.Contains(err.Text, "only GPU slices fit") {
+		t.Errorf("got %v, want a refusal that names the slices", err)
+	}
+}
+
+func TestAModelWithoutAProfileLearnsWhatWouldGiveItOne(t *testing.T) {
+	w := newWorld(t, "{kind: DeviceProfile, model: RTX 4090, idle: 20W, training: {speed: 1, power: 400W}}")
+	expect.Equal(t, "a part", whyNoProfile(w.docs, "g1 1of2").Text(workload.FigNeedsDocument), "parts: true in DeviceProfile g1")
+	expect.Equal(t, "a longer name", whyNoProfile(w.docs, "NVIDIA GeForce RTX 4090").Text(workload.FigSimilar), "RTX 4090")
+}
+
+func TestAnInstanceWithItsOwnProfileNeedsNoNaming(t *testing.T) {
+	w := newWorld(t, "{kind: DeviceProfile, model: A30 MIG 1g.6gb, idle: 5W, training: {speed: 0.2, power: 40W}}")
+	d := state.Device{Device: device("n", 0, "A30 MIG 1g.6gb")}
+	expect.Equal(t, "allowed", mayHave(w.docs, workload.Spec{Gang: workload.Gang{GPUs: 1}}, d), true)
 }

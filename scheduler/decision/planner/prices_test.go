@@ -1,11 +1,13 @@
 package planner
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -58,5 +60,30 @@ func TestAMissedTargetSaysHowFarAndWhy(t *testing.T) {
 	w.decide()
 	if ts = w.round.Targets(); ts[0].Best != 200_000 {
 		t.Errorf("with a tenant's limit: %+v", ts)
+	}
+}
+
+func TestAClassHearsOnlyThePricesOfItsOwnCaps(t *testing.T) {
+	w := newWorld(t, northHaving("power: {cooling: {pue: 1.0}, halls: [{name: a, cap: 300W}, {name: b, cap: 300W}]}"))
+	w.node("n1", "north/a", "g1", 2)
+	w.node("n2", "north/b", "g1", 2)
+	w.decide()
+	for class, want := range map[int][]string{-1: {"north/a", "north/b"}, 0: {"north/a"}, 1: {"north/b"}} {
+		var got []string
+		for _, p := range w.round.PowerPrices(class) {
+			got = append(got, p.Zone)
+		}
+		expect.Equal(t, fmt.Sprint("class ", class), got, want)
+	}
+}
+
+func TestAPowerPriceShowsOnlyTheFiguresThatApply(t *testing.T) {
+	for p, want := range map[PowerPrice][]workload.Figure{
+		{StepW: 100}:                           {},
+		{StepW: 100, More: 5, SaturatesW: 100}: {},
+		{StepW: 100, More: 5, SaturatesW: 60}:  {workload.FigAllOfItWith.Of(60)},
+		{StepW: 100, Less: 7, LessOK: true}:    {workload.FigLessPower(100).Of(7)},
+	} {
+		expect.Equal(t, fmt.Sprintf("%+v", p), p.figures()[1:], want)
 	}
 }

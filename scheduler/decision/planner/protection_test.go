@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -241,4 +242,73 @@ func TestARoundCorrectsAStartAtAnOutdatedPrice(t *testing.T) {
 	if got := w.s.Devices.At(workload.NewDeviceID("n1", 0)).Work.Rate; got != 4_000_000 {
 		t.Errorf("the job pays %d, want 4000000", got)
 	}
+}
+
+func TestAJobIsProtectedOnceItsPreemptionsAreUsedUp(t *testing.T) {
+	w := twoMiningNodes(t)
+	j := w.s.Jobs.At(w.submit("job", 1, "1", func(s *workload.Spec) { s.Limits.Preemptions = 1 }))
+	b := w.leadersBoard()
+	expect.Equal(t, "before", b.protection(&j), 0)
+	j.Attempts = []state.Attempt{{Phase: workload.Preempted}}
+	expect.Equal(t, "after", b.protection(&j), config.Forever)
+}
+
+func TestAGuaranteeOpensNoProtectedJobToAMereBid(t *testing.T) {
+	for name, c := range map[string]struct {
+		model workload.ModelName
+		stops int
+	}{
+		"it takes one GPU": {"g1", 1},
+		"it cannot start":  {"g2", 0},
+	} {
+		w := sharedWorld(t, "limits: {maxProtected: 2h}", "guarantee: 1 GPU")
+		w.node("n1", "north", "g1", 2)
+		w.submitSingles(2, "2", of("red"), protectedFor(time.Hour))
+		w.run()
+		w.node("n2", "north", "g2", 1)
+		w.submit("owed", 1, "2", of("blue"), gangOfModel(c.model))
+		w.submit("rich", 1, "50", of("red"))
+		w.drain(state.DrainTerms{}, "n2")
+		expect.Equal(t, name, len(w.step().Stops), c.stops)
+	}
+}
+
+func TestAGuaranteeWaitsForAStartButNotForEver(t *testing.T) {
+	w := sharedWorld(t, "guarantee: 1 GPU, borrow: 9 GPU", "guarantee: 1 GPU")
+	w.node("n1", "north", "g1", 3)
+	w.submitSingles(2, "2", of("red"))
+	w.run()
+	starting := w.submit("starting", 1, "2", of("red"))
+	w.step()
+	owed := []workload.JobID{w.submit("owed", 1, "2", of("blue"))}
+	expect.Equal(t, "at first", w.leadersBoard().shieldedFrom(owed), map[workload.JobID]bool{})
+	w.pass(w.round.Board.Cluster.MaxGrace + 2*startMargin)
+	expect.Equal(t, "later", w.leadersBoard().shieldedFrom(owed), map[workload.JobID]bool{starting: true})
+}
+
+func TestAnAbsurdBidIsCappedOnlyWhileAGuaranteeWaits(t *testing.T) {
+	w := sharedWorld(t, "borrow: 9 GPU", "guarantee: 1 GPU")
+	w.node("n1", "north", "g1", 2)
+	w.submit("absurd", 1, "900000", of("red"))
+	expect.Equal(t, "alone", w.leadersBoard().claimed(0), 900_000e6)
+	w.submit("owed", 1, "2", of("blue"))
+	expect.Equal(t, "while it waits", w.leadersBoard().claimed(0), maxBidMicro/4)
+	w.run()
+	expect.Equal(t, "once it runs", w.leadersBoard().claimed(0), 900_000e6)
+}
+
+func TestOnlyTheJobsWhoseGPUsAGuaranteeTakesYield(t *testing.T) {
+	w := sharedWorld(t, "limits: {maxProtected: 2h}", "guarantee: 2 GPU")
+	w.node("n1", "north", "g1", 2)
+	w.submit("strong", 1, "3", of("red"), protectedFor(time.Hour))
+	weak := w.submit("weak", 1, "2", of("red"), protectedFor(time.Hour))
+	w.run()
+	w.node("n2", "north", "g2", 1)
+	w.submit("no-place", 1, "2", of("blue"), gangOfModel("g2"))
+	w.drain(state.DrainTerms{}, "n2")
+	w.decide()
+	expect.Equal(t, "for a job that cannot start", w.round.Board.terms.yielding, nil)
+	w.submit("owed", 1, "2", of("blue"))
+	w.decide()
+	expect.Equal(t, "for one that can", w.round.Board.terms.yielding, map[workload.JobID]bool{weak: true})
 }

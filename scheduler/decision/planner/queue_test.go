@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -587,4 +588,58 @@ func TestWaitingOnAnotherJobIsNotQueueing(t *testing.T) {
 	if j := w.s.Jobs.At(then); j.Phase != workload.Queued || waited(&j, w.at) != 20*minute {
 		t.Errorf("%s, waited %d min, want 20", j.Phase, waited(&j, w.at)/minute)
 	}
+}
+
+func TestADayOfWaitingIsWorthTheBestBid(t *testing.T) {
+	w := twoMiningNodes(t)
+	old := w.submit("old", 1, "1")
+	w.pass(agingSpan)
+	weak, strong := w.submit("weak", 1, "2"), w.submit("strong", 1, "3")
+	b := w.leadersBoard()
+	expect.Equal(t, "ranks", b.queue.kinAt, map[workload.JobID]int{old: 0, strong: 1, weak: 2})
+	expect.Equal(t, "asked", b.queue.asked, []workload.JobID{old, weak, strong})
+	expect.Equal(t, "the best surplus over mining", *b.values, values{others: []workload.Rate{15_000}, top: 3e6 - 30_000})
+	expect.Equal(t, "cut", b.queue.cut, false)
+}
+
+func TestARoundAsksAboutAsManyJobsAsCouldStart(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.submit("protected", 1, "1", protectedFor(time.Hour))
+	w.submit("expired", 1, "1", protectedFor(time.Hour), limit(time.Minute))
+	w.submit("preemptible", 1, "1")
+	w.run()
+	w.pass(time.Minute)
+	w.submitSingles(8, "1")
+	expect.Equal(t, "with three open GPUs", len(w.leadersBoard().queue.asked), 3+kinSpare)
+	w.set(tenant("default", 0, 1))
+	got, _ := w.leadersBoard().Standing(7)
+	expect.Equal(t, "the fourth under a limit of one", got, Standing{Position: 4, Queue: 8, OfKind: 4, Kind: 8})
+}
+
+func TestAFullRoundAsksEachKindBeforeAnyTwice(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.submitSingles(3, "9")
+	b := w.leadersBoard()
+	q := &queue{base: b.base, kins: make([]kin, maxAsked-1)}
+	for i := range q.kins {
+		q.kins[i] = kin{spec: b.queue.kins[0].spec, members: b.queue.kins[0].members[:1]}
+	}
+	q.kins[0].members = b.queue.kins[0].members
+	q.ask(b.excluded, b.inventory)
+	expect.Equal(t, "places of the strongest kind", q.kins[0].asked, 2)
+	expect.Equal(t, "cut", q.cut, true)
+}
+
+func TestAQueuedJobHearsOfTenantsThatHaveUsedLess(t *testing.T) {
+	w := sharedWorld(t, "", "")
+	w.node("n1", "north", "g1", 1)
+	w.submit("past", 1, "2", of("red"))
+	w.run()
+	w.pass(time.Hour)
+	w.finishOldest()
+	id := w.submit("job", 1, "2", of("red"))
+	w.submit("job", 1, "2", of("blue"))
+	why, _ := w.leadersBoard().queue.standingReason(id)
+	ahead, _ := why.Value(workload.FigTenantsAhead)
+	expect.Equal(t, "tenants ahead", ahead, 1)
 }

@@ -110,3 +110,42 @@ func TestARoundNamesTheBansAndTargetsThatBind(t *testing.T) {
 		expect.Equal(t, rule, w.round.Binds(), want)
 	}
 }
+
+func TestOnlyAJobThatStaysQueuedHasAReasonToWait(t *testing.T) {
+	w := twoMiningNodes(t, poorTenant)
+	cheap, poor, starts := w.submit("cheap", 1, "0.001"), w.submit("poor", 1, "1", of("lab")), w.submit("starts", 1, "1")
+	w.run()
+	waiting := Waiting{Round: w.round}
+	for id, want := range map[workload.JobID]workload.Code{cheap: workload.CodePrice, poor: workload.CodeBudget, starts: "", 99: ""} {
+		why, _ := waiting.Why(id)
+		expect.Equal(t, fmt.Sprint("job ", id), why.Code, want)
+		expect.Equal(t, "stopped", w.round.Stops(id), false)
+	}
+}
+
+func TestAJobsGPUShowsThePresentEnergyCost(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.submit("gang", 4, "1")
+	w.run()
+	w.set(price("0.06"))
+	w.decide()
+	d := w.s.Devices.At("n1/0")
+	want := workload.Why(workload.CodeJob, workload.FigPays.Of(1e6), workload.FigEnergy.Of(300*60), workload.FigDevices.Of(4))
+	expect.Equal(t, "reason", w.round.WhyDevice(d), want)
+	w.set(halt)
+	w.decide()
+	expect.Equal(t, "frozen", w.round.WhyDevice(d), d.Reason)
+}
+
+func TestADwellHidesNoEarlierReasonOfAJob(t *testing.T) {
+	w := twoMiningNodes(t)
+	id := w.submit("cheap", 1, "0.001")
+	w.run()
+	w.set(richRavencoin)
+	w.run()
+	w.wantJob(id, workload.Queued, workload.CodePrice)
+	waiting := Waiting{Round: w.round}
+	_, fresh := waiting.Why(id)
+	expect.Equal(t, "a fresh reason", fresh, false)
+	expect.Equal(t, "the round's own reason", w.round.whyJob(waiting.explainer, 0).Code, workload.CodeDwell)
+}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -106,4 +108,39 @@ func TestTheDwellHoldsWithinAnOffer(t *testing.T) {
 	w.pass(10 * time.Minute)
 	w.run()
 	w.wantUses(map[string]int{"KAS": 2})
+}
+
+func TestTheBestOpenOfferPaysForAllThatASiteLeavesUndrawn(t *testing.T) {
+	w := twoMiningNodes(t, southSite, reliefDoc("1kW", "0.02"),
+		"{kind: Calendar, name: less, site: north, offer: {baseline: 2kW, pay: 0.01 USD/kWh}}",
+		"{kind: Calendar, name: far, site: south, offer: {baseline: 1kW, pay: 0.03 USD/kWh}}",
+		`{kind: Calendar, name: later, site: north, offer: {baseline: 2kW, pay: 1 USD/kWh}, window: {hours: "14:00-15:00"}}`)
+	w.set("{kind: Override, name: f, scope: {node: n1}, freeze: true, reason: r}")
+	w.decide()
+	expect.Equal(t, "pay at both sites", w.round.reliefPay(), 200*20+1000*30)
+	expect.Equal(t, "two free miners and their offer", w.round.worth(), 2*15_000+200*20)
+	expect.Equal(t, "steps", OfferSteps(w.s.Effective(), "north", start, start.Add(time.Hour)), []ledger.OfferStep{
+		{At: start, MicroPerKWh: 20_000, Baseline: 1000},
+		{At: start.Add(time.Hour), MicroPerKWh: 1e6, Baseline: 2000},
+	})
+	expect.Equal(t, "an unknown site", OfferSteps(w.s.Effective(), "nowhere", start, start), []ledger.OfferStep{{At: start}})
+}
+
+func TestTheMostThatASiteCanDrawHeedsBansAndCaps(t *testing.T) {
+	for rule, want := range map[string]int64{southSite: 3300, miningBan: 320, curtail("1kW"): 1000, curtail("0W"): 0} {
+		w := newWorld(t, rule)
+		w.node("a1", "north", "a1", 1)
+		w.node("n1", "north", "g1", 1)
+		w.submit("job", 1, "1")
+		b := w.leadersBoard()
+		expect.Equal(t, rule, b.inventory.most(&b.Problem, "north", 0), want)
+	}
+}
+
+func TestTheFirstOfTheBestPlausibleOffersCounts(t *testing.T) {
+	var s siteNow
+	for i, micro := range []int64{1, maxEnergyMicro, maxEnergyMicro, maxEnergyMicro + 1} {
+		s.better(fmt.Sprint(i), &config.Offer{Pay: config.Amount{Micro: micro}})
+	}
+	expect.Equal(t, "offer", s.offer, relief{name: "1", micro: maxEnergyMicro})
 }

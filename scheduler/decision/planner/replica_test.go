@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -144,4 +145,40 @@ func TestReplicasSpreadOverThreeNodesAndThenPack(t *testing.T) {
 			t.Errorf("%d replicas: got the nodes %v, want %d", replicas, nodes, want)
 		}
 	}
+}
+
+func TestStoppingAReplicaLosesItsDrainAndItsNextStart(t *testing.T) {
+	w := twoMiningNodes(t)
+	j := w.s.Jobs.At(w.serve(1, 1e6)[0])
+	b := w.leadersBoard()
+	var a state.Attempt
+	expect.Equal(t, "an unmeasured start", b.replicaStop(&j, a), saving(&j, a)+60_000)
+	j.Standing.Spare = true
+	expect.Equal(t, "a spare", b.replicaStop(&j, a), 0)
+	expect.Equal(t, "a spare is needed", needed(&j), false)
+}
+
+func TestABudgetSetsMoreAsideForAReplicaThatHasNotStarted(t *testing.T) {
+	for phase, minutes := range map[workload.Phase]workload.Money{workload.Active: 1, workload.Queued: 16} {
+		expect.Equal(t, string(phase), replicaCost(&state.Job{Phase: phase}, 60), budgetCost{now: minutes})
+	}
+}
+
+func TestASpentBudgetStopsReplicasButNoOtherJob(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.submit("job", 1, "1")
+	replicas := w.serve(1, 1e6)
+	w.run()
+	w.set("{kind: Tenant, name: default, budget: 1 USD/month}")
+	w.decide()
+	expect.Equal(t, "stopped", w.round.StoppedJobs(), replicas)
+}
+
+func TestOnlyANeededReplicaWithoutGPUsIsMissing(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.submit("cheap", 1, "0.001")
+	replicas := w.serve(1, 1000)
+	w.decide()
+	expect.Equal(t, "missing", w.round.missingReplicas(), replicas)
+	expect.Equal(t, "kept although mining pays more", w.round.Board.terms.replicas, nil)
 }

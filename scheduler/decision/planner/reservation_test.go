@@ -2,13 +2,17 @@ package planner
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -235,4 +239,177 @@ func TestEveryGrantedWindowIsKept(t *testing.T) {
 	if kept == 0 {
 		t.Error("no window was reached")
 	}
+}
+
+func TestAWindowIsOpenFromItsStartUntilBeforeItsEnd(t *testing.T) {
+	w := twoMiningNodes(t)
+	j := w.s.Jobs.At(w.mustReserve(1, time.Hour, time.Hour))
+	from, until := j.Spec.Window()
+	for wall, want := range map[workload.Instant]bool{from - 1: false, from: true, until: false} {
+		b := base{Wall: wall}
+		expect.Equal(t, wall.Sub(from).String(), b.inWindow(&j), want)
+	}
+}
+
+func TestAWindowStaysWhereItWasGrantedWhileThatWorks(t *testing.T) {
+	w := newWorld(t)
+	w.node("a1", "north", "a1", 2)
+	w.node("n3", "north", "g2", 2)
+	id := w.mustReserve(2, time.Hour, time.Hour, gangPerNode(2))
+	w.node("n1", "north", "g1", 2)
+	w.node("n2", "north", "g2", 2)
+	for _, want := range []workload.NodeID{"n3", "n1", "n2"} {
+		b := w.leadersBoard()
+		expect.Equal(t, "node", b.inventory.devices[b.reservations.list[0].devices[0]].Node(), want)
+		w.drain(state.DrainTerms{}, want)
+	}
+	ws := w.leadersBoard().reservations
+	want := workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(2), workload.FigBestPlaceHas.Of(0))
+	expect.Equal(t, "without a node", ws.why(id, &ws.list[0]), want)
+}
+
+func TestAWindowPrefersGPUsThatComeFreeToFreeOnesAndThoseToAStop(t *testing.T) {
+	w := newWorld(t)
+	w.node("n1", "north", "g1", 1)
+	w.submit("long", 1, "1")
+	w.run()
+	w.node("n3", "north", "g1", 1)
+	w.submit("short", 1, "1", limit(time.Minute))
+	w.run()
+	w.node("n2", "north", "g1", 1)
+	id := w.mustReserve(3, time.Hour, time.Hour)
+	expect.Equal(t, "GPUs", w.s.Jobs.At(id).Reserved, []workload.DeviceID{"n3/0", "n2/0", "n1/0"})
+}
+
+func TestAWindowStopsAJobOnlyIfThatHelps(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit   func(*workload.Spec)
+		broken bool
+		stops  int
+	}{
+		"in the way":           {limit(0), false, 1},
+		"it ends by itself":    {limit(time.Hour - 30*time.Second), false, 0},
+		"still protected":      {protectedFor(time.Hour), false, 0},
+		"the gang lacks a GPU": {limit(0), true, 0},
+	} {
+		w := newWorld(t)
+		w.node("n1", "north", "g1", 1)
+		w.submit("job", 1, "1", c.edit)
+		w.run()
+		w.node("n2", "north", "g1", 1)
+		w.mustReserve(2, time.Hour, time.Hour)
+		if c.broken {
+			w.judge("n2/0", sick(workload.InQuarantine))
+		}
+		w.pass(59 * time.Minute)
+		expect.Equal(t, name, len(w.leadersBoard().excluded.ends), c.stops)
+	}
+}
+
+func TestAJobKeepsOffTheNodesOfWindowsThatItOutlasts(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.node("n3", "north", "g2", 1)
+	w.mustReserve(2, 3*time.Hour, time.Hour, gangPerNode(2))
+	w.mustReserve(2, 5*time.Hour, time.Hour, gangPerNode(2))
+	w.mustReserve(2, 5*time.Hour, time.Hour, gangPerNode(2))
+	first := w.mustReserve(2, time.Hour, time.Hour, gangPerNode(2))
+	const leaving = startMargin + 30*time.Second + clearMargin
+	for _, c := range []struct {
+		gone   time.Duration
+		closed []int
+		room   int
+	}{
+		{time.Hour, nil, 0},
+		{2 * time.Hour, []int{0}, 2},
+		{5 * time.Hour, []int{0}, 2},
+		{6 * time.Hour, []int{0, 1}, 0},
+	} {
+		j := w.s.Jobs.At(w.submit("job", 1, "1", protectedFor(c.gone-leaving)))
+		ws := w.leadersBoard().reservations
+		expect.Equal(t, fmt.Sprint("closed nodes at ", c.gone), ws.closedTo(&j), c.closed)
+		room, window := ws.room(&j, 0)
+		expect.Equal(t, fmt.Sprint("room at ", c.gone), room, c.room)
+		expect.Equal(t, "the first window is named", window != nil && window.job.ID == first, c.closed != nil)
+		_, window = ws.room(&j, 1)
+		expect.Equal(t, "a window in another class", window, nil)
+	}
+	expect.Equal(t, "closed to a later window on that node", len(w.leadersBoard().reservations.closedTo(w.s.Jobs.Ref(1))), 0)
+}
+
+func TestProtectedJobsShareWhatAWindowLeaves(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.mustReserve(2, time.Hour, time.Hour)
+	for _, bid := range []string{"3", "2", "1"} {
+		w.submit("pair", 2, bid, protectedFor(2*time.Hour))
+	}
+	w.submit("cheap", 1, "0.001")
+	refused := w.leadersBoard().solveShares(nil, decide.Budget{}).jobsInReservations()
+	expect.Equal(t, "the second pair and its replacement", slices.Sorted(maps.Keys(refused)), []workload.JobID{3, 4})
+}
+
+func TestABusyGPUCountsAsRoomOnlyIfItsJobCouldLeaveInTime(t *testing.T) {
+	for name, c := range map[string]struct {
+		protected, in time.Duration
+		want          int
+	}{
+		"it can leave":          {0, time.Hour, 3},
+		"it is protected":       {time.Minute, time.Hour, 2},
+		"it needs all the time": {0, 30*time.Second + clearMargin, 2},
+	} {
+		w := twoMiningNodes(t)
+		w.submit("running", 1, "1", protectedFor(c.protected))
+		w.run()
+		w.mustReserve(1, c.in, time.Hour)
+		j := w.s.Jobs.At(w.submit("job", 1, "1", protectedFor(2*time.Hour)))
+		got, _ := w.leadersBoard().reservations.room(&j, 0)
+		expect.Equal(t, name, got, c.want)
+	}
+}
+
+func TestAStartingJobsProtectionBeginsAfterItsStart(t *testing.T) {
+	for protected, want := range map[time.Duration]time.Duration{0: 0, time.Hour: time.Hour + startMargin} {
+		w := twoMiningNodes(t)
+		id := w.submit("job", 1, "1", protectedFor(protected))
+		w.step()
+		expect.Equal(t, "firm for", w.leadersBoard().tenureOf(w.s.Jobs.Ref(id)).firm.Sub(start), want)
+	}
+}
+
+func TestAWindowCountsOnTheGPUsOfAJobThatMustEnd(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.submit("gang", 4, "1", protectedFor(9*time.Hour))
+	w.run()
+	w.set("{kind: Override, name: o, scope: {node: n1}, use: park, reason: r}")
+	id := w.mustReserve(2, time.Hour, time.Hour)
+	expect.Equal(t, "GPUs", w.s.Jobs.At(id).Reserved, []workload.DeviceID{"n2/0", "n2/1"})
+}
+
+func TestABookedJobStartsOnlyInItsOwnClass(t *testing.T) {
+	w := twoMiningNodes(t)
+	id := w.mustReserve(1, time.Hour, time.Hour)
+	w.node("n3", "north", "g2", 1)
+	w.pass(time.Hour)
+	w.run()
+	w.wantOn(id, "n1")
+}
+
+func TestTheNodesOfWindowsAscendWhateverTheirOrderOfChoice(t *testing.T) {
+	w := newWorld(t)
+	w.node("n1", "north", "g1", 1)
+	w.submit("running", 1, "1")
+	w.run()
+	w.node("n2", "north", "g1", 1)
+	w.mustReserve(2, time.Hour, time.Hour, gangPerNode(1))
+	w.mustReserve(2, 2*time.Hour, time.Hour, gangPerNode(1))
+	j := w.s.Jobs.At(w.submit("job", 1, "1", protectedFor(9*time.Hour)))
+	ws := w.leadersBoard().reservations
+	expect.Equal(t, "the window's nodes", ws.list[0].nodes, []int{0, 1})
+	expect.Equal(t, "closed nodes", ws.closedTo(&j), []int{0, 1})
+}
+
+func TestAWindowMayEndWhereOneForWholeNodesBegins(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.mustReserve(4, 2*time.Hour, time.Hour, gangPerNode(2))
+	w.mustReserve(4, time.Hour, time.Hour)
+	expect.Equal(t, "each GPU's first window", w.leadersBoard().reservations.keptFor, []int{0, 0, 0, 0})
 }

@@ -78,3 +78,30 @@ func TestTheSimplestRulesPayTheirOwnPeaks(t *testing.T) {
 	expect.Equal(t, "all parked", parked, market.PerHour{Energy: 3_000, Peaks: 60_000})
 	expect.Equal(t, "the charge for 2 kW", SiteMoney(w.s.View(), "north", w.at, 2000).Peaks, 2e6)
 }
+
+func (w *world) boardByRule(rule Rule) *Board {
+	return rule.Compose(nil, w.s.View(), w.at, w.at-w.ahead)
+}
+
+func (w *world) leadersBoard() *Board { return w.boardByRule(Rule{}) }
+
+func TestAReplayGetsItsShareOfAQuota(t *testing.T) {
+	w := newWorld(t, quotaSite("24kWh", "day"))
+	rule := Rule{From: start, Until: start.Add(2 * time.Hour)}
+	from, until, wattHours := rule.Quota(w.docs.Site("north"), start)
+	expect.Equal(t, "period", []workload.Instant{from, until}, []workload.Instant{rule.From, rule.Until})
+	expect.Equal(t, "watt-hours", wattHours, 2000)
+}
+
+func TestOnlyADailyBudgetExcusesJobsFromTheQuotasPrice(t *testing.T) {
+	w := newWorld(t, dearAfternoon, quotaSite("6kWh", "day"))
+	w.node("n1", "north", "g1", 8)
+	w.submit("job", 1, "1")
+	w.s.Book.Drawn = map[workload.SiteName]int64{"north": 0}
+	expect.Equal(t, "the leader's uplift", w.leadersBoard().uplift(0), 0)
+	b := w.boardByRule(Rule{DailyBudget: true}.WithBudgets(w.s.View(), w.at))
+	want := workload.MulDiv(b.Quotas()["north"].MicroPerKWh, 280, 1000, workload.Up) // The job adds 280 W.
+	if got := b.uplift(0); got == 0 || got != want {
+		t.Errorf("under a daily budget: got an uplift of %d, want %d", got, want)
+	}
+}

@@ -1,11 +1,15 @@
 package planner
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/lookahead"
+	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -99,5 +103,98 @@ func TestWithoutAFutureThePlanIsTodays(t *testing.T) {
 	blind, _ := Rule{Myopic: true}.Compose(nil, w.s.View(), w.at, w.at).Decide(nil, decide.Budget{})
 	if got, want := w.round.Result.ObjectiveMicroPerHour, blind.Result.ObjectiveMicroPerHour; got != want || len(w.round.Jobs[0]) != 1 {
 		t.Errorf("the objective is %d, and %d without looking", got, want)
+	}
+}
+
+func TestAForecastBeginsWithQuartersOfAnHour(t *testing.T) {
+	var got []int64
+	for _, s := range newWorld(t).leadersBoard().newForecaster("north").futureUntil(start+200*minute, false).Spans {
+		got = append(got, s.Seconds/60)
+	}
+	expect.Equal(t, "minutes", got, []int64{15, 15, 15, 15, 15, 15, 15, 15, 60, 20})
+}
+
+func TestAForecastKnowsTheRulesOfTheNextHour(t *testing.T) {
+	const poolBan = "{kind: Calendar, name: pools, forbids: [pool]}"
+	offer, yields := reliefDoc("1kW", "0.1"), market.Curve{From: start, Micro: []int64{10, 5}}
+	for name, c := range map[string]struct {
+		policy []string
+		rule   Rule
+		change func(*lookahead.Span)
+	}{
+		"an announced cap":              {policy: []string{announce("{site: north}", "1kW")}, change: func(s *lookahead.Span) { s.Cap = 1000 }},
+		"an offer":                      {policy: []string{offer}, change: func(s *lookahead.Span) { s.Price += 100_000 }},
+		"a ban beside an ignored offer": {[]string{miningBan, offer}, Rule{IgnoresOffers: true}, func(s *lookahead.Span) { s.Banned = true }},
+		"a ban elsewhere":               {policy: []string{southSite, "{kind: Calendar, name: ban, site: south, forbids: [mine]}"}},
+		"a ban that SOLO escapes":       {policy: []string{poolBan, poolDoc("KAS", "SOLO")}},
+		"a demand charge":               {policy: []string{peakDoc("1")}, change: func(s *lookahead.Span) { s.Metered = 1 }},
+		"hindsight":                     {rule: Rule{Yields: yields}, change: func(s *lookahead.Span) { s.Yield /= 2 }},
+		"hindsight that ends":           {rule: Rule{Yields: yields.Between(start, start.Add(time.Hour))}},
+		"hindsight from no yield":       {rule: Rule{Yields: market.Curve{From: start, Micro: []int64{0, 5}}}},
+	} {
+		want := lookahead.Span{Seconds: 900, Price: 50_000, Yield: workload.One, Cap: -1}
+		if c.change != nil {
+			c.change(&want)
+		}
+		expect.Equal(t, name, newWorld(t, c.policy...).boardByRule(c.rule).terms.forecasts["north"].future.Spans[4], want)
+	}
+}
+
+// The feed says 0.05 now, and its published prices end with the next hour.
+func TestAForecastGuessesUnpublishedPricesFromTheLatestWeeks(t *testing.T) {
+	w := newWorld(t, "{kind: Feed, name: spot, sources: [{value: 0.05}], currency: USD, unit: USD/kWh}",
+		"{kind: Tariff, name: flat, currency: USD, feed: spot}")
+	hours := func(n int, micro int64) []int64 { return slices.Repeat([]int64{micro}, n) }
+	last := &Board{}
+	for _, c := range []struct {
+		name        string
+		past        []int64
+		next, guess int64
+	}{
+		{"less than a day", hours(23, 70_000), 70_000, 50_000},
+		{"a day", hours(24, 70_000), 70_000, 70_000},
+		{"the same day again", hours(24, 70_000), 70_000, 70_000},
+		{"corrected prices", hours(24, 80_000), 80_000, 80_000},
+		{"a forgotten day", append(hours(24, 1), hours(int(market.CurvePast/workload.HourMillis), 90_000)...), 90_000, 90_000},
+	} {
+		v := *w.s.View()
+		v.Curves = map[string]market.Curve{"spot": {From: start.Add(time.Duration(2-len(c.past)) * time.Hour), Micro: c.past}}
+		last = composeAfter(last, &v, w.docs, start, start, terms{})
+		expect.Equal(t, c.name+": published quarters", len(last.terms.forecasts["north"].future.Spans), 8)
+		spans := last.newForecaster("north").futureUntil(start.Add(3*time.Hour), true).Spans
+		expect.Equal(t, c.name, []int64{spans[3].Price, spans[7].Price, spans[8].Price}, []int64{50_000, c.next, c.guess})
+		expect.Equal(t, c.name+": guessed", []bool{spans[7].Guessed, spans[8].Guessed}, []bool{false, true})
+	}
+}
+
+func TestAForecastNeedsAPriceAndARuleThatLooksAhead(t *testing.T) {
+	expect.Equal(t, "without a price", len(newWorld(t, lostPrice).leadersBoard().terms.forecasts), 0)
+	expect.Equal(t, "myopic", len(newWorld(t).boardByRule(Rule{Myopic: true}).terms.forecasts), 0)
+}
+
+func TestAForecastAddsTheExpectedTier(t *testing.T) {
+	w := newWorld(t, "{kind: Tariff, name: flat, currency: USD, charges: [{price: 0.2 USD/kWh, upTo: 9MWh}, {price: 0.05 USD/kWh, above: 9MWh}]}")
+	w.node("n1", "north", "g1", 1)
+	w.observe()
+	expect.Equal(t, "price", w.leadersBoard().terms.forecasts["north"].future.Spans[4].Price, 200_000)
+}
+
+func TestAForecastCountsOnlyCoinsWithAPrice(t *testing.T) {
+	w := twoMiningNodes(t, "{kind: Feed, name: unread, sources: [{file: /nowhere.csv}], unit: USD/MH/day}",
+		"{kind: Coin, name: RVN, algorithm: kawpow, hashprice: {feed: unread}}")
+	expect.Equal(t, "modes", w.round.Board.inventory.modesOf(0).Modes, []lookahead.Mode{{Watts: 200, Gross: 25_000}})
+}
+
+// A kW of mining nets about 1 USD in the rest of the day, and 35 USD in the rest of the month.
+func TestAChargeMustBeEarnedWithinItsOwnPeriod(t *testing.T) {
+	for name, c := range map[string]struct{ charges, site, want string }{
+		"a day's charge beside a month's": {"{price: 5 USD/kW, per: day}, {price: 1 USD/kW}", southSite, "parked"},
+		"a month's charge beside a quota": {"{price: 5 USD/kW}", quotaSite("9MWh", "month"), "KAS"},
+	} {
+		w := newBilledWorld(t, price("0.05")+"charges: ["+c.charges+"]")
+		w.set(c.site)
+		w.node("n1", "north", "g1", 1)
+		w.step()
+		expect.Equal(t, name, w.uses(), map[string]int{c.want: 1})
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -102,5 +103,31 @@ func TestNoSpareWhereNoneIsNeeded(t *testing.T) {
 	w.run()
 	if got := w.uses()["BTC"]; got != 20 {
 		t.Errorf("%d of 25 mine", got)
+	}
+}
+
+// Twelve miners draw 36 kW beside a job of 300 W. Each stop frees 2,980 W.
+func TestASpareStopsWithEveryTenthMiner(t *testing.T) {
+	w := newWorld(t, netminers)
+	w.hall(12)
+	w.node("n2", "north", "g1", 1)
+	w.submit("job", 1, "1")
+	w.run()
+	for name, c := range map[string]struct {
+		cap, dwell string
+		want       int64
+	}{
+		"nine stop":     {"9480W", "1m", 0},
+		"ten stop":      {"9479W", "1m", 2980},
+		"a short dwell": {"9479W", "59s", 0},
+		"all stop":      {"100W", "1m", 0},
+		"none stops":    {"99kW", "1m", 0},
+	} {
+		w.set(curtail(c.cap), "{kind: Cluster, name: default, currency: USD, minDwell: "+c.dwell+"}")
+		b := w.leadersBoard()
+		watts, named := b.whyFull(0, "", nil).Value(workload.FigKeptFreeForMinersThatMayNotObey)
+		expect.Equal(t, name, []int64{b.headroom.spare[0], watts}, []int64{c.want, c.want})
+		expect.Equal(t, name+": named", named, c.want > 0)
+		expect.Equal(t, name+": in the long run", ComposeLongRun(w.s.View(), w.docs, w.at, w.at).headroom.spare[0], 0)
 	}
 }

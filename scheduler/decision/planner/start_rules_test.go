@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -76,4 +77,12 @@ func TestAnExchangeSharesTheBudgetWithTheRoundsStarts(t *testing.T) {
 	w.run()
 	w.wantJob(bound, workload.Active, workload.CodeJob)
 	w.wantJob(other, workload.Queued, workload.CodeBudget)
+}
+
+func TestTheRuleOfTheLowestRankExplainsAllItsRefusals(t *testing.T) {
+	var r refusals
+	for class, rule := range []*startRule{&sizeRule, &budgetRule, &profileRule, &budgetRule} {
+		r.add(rule, candidate{class: class})
+	}
+	expect.Equal(t, "candidates", r.candidates, []candidate{{class: 1}, {class: 3}})
 }

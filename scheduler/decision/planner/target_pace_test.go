@@ -1,11 +1,14 @@
 package planner
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -50,5 +53,65 @@ func TestAPeriodKeepsItsPaceOverASkippedMidnight(t *testing.T) {
 				t.Errorf("per %s, round %d: got %d miners, want about 4", per, i, s.Amount)
 			}
 		}
+	}
+}
+
+func TestAPeriodEndsWithItsTargetOrItsReplay(t *testing.T) {
+	w := newWorld(t)
+	goal := &config.Target{Per: "month", Until: "2026-01-16"}
+	for replay, want := range map[time.Duration]time.Duration{0: 35 * time.Hour, time.Hour: time.Hour} {
+		_, until := w.boardByRule(Rule{Until: start.Add(replay)}).periodOf(goal)
+		expect.Equal(t, "the rest of the period", until.Sub(start), want)
+	}
+}
+
+func TestAPeriodIsPacedByPricesOnlyWithAForecast(t *testing.T) {
+	for _, keys := range []string{"max: 50%", "min: 50%"} {
+		w := newWorld(t, dearAfternoon, southSite, targetHaving("use: mining, measure: devices, per: day, scope: {site: north}, "+keys))
+		w.node("n1", "north", "g1", 4)
+		expect.Equal(t, keys+" in the dear hours", w.leadersBoard().rows[0].amount, 0)
+		expect.Equal(t, keys+" at an even pace", w.boardByRule(Rule{Myopic: true}).rows[0].amount, 2)
+	}
+}
+
+// Mining has had 400 of 800 W for an hour, which is exactly its bound.
+func TestAShareOfAMovingTotalIsPacedOnceItHasARecord(t *testing.T) {
+	for keys, want := range map[string]rowName{"max: 50%": {seeks: 500_000}, "min: 50%": {amount: 400}} {
+		w := twoMiningNodes(t, targetHaving("use: mining, measure: power, per: day, "+keys))
+		s := w.firstTarget()
+		expect.Equal(t, "the share without a record", w.round.Board.rows[0].seeks, 500_000)
+		s.Amount = 400
+		w.do(state.Command{Targets: &state.TargetsReported{Targets: []state.TargetStatus{s.Status(w.docs, w.at)}}})
+		w.pass(time.Hour)
+		row := w.boardByRule(Rule{Myopic: true}).rows[0]
+		expect.Equal(t, keys, rowName{seeks: row.seeks, amount: row.amount}, want)
+	}
+}
+
+func TestOnlyAPeriodsCostlyFloorKeepsAJobsCostOfStopping(t *testing.T) {
+	for _, c := range []struct {
+		keys string
+		cost workload.Rate
+		want bool
+	}{
+		{"use: training, per: day, min: 25%", 1, true},
+		{"use: training, per: day, min: 25%", 0, false},
+		{"use: training, min: 25%", 1, false},
+		{"use: training, per: day, max: 100%", 1, false},
+		{"use: mining, per: day, min: 25%", 1, false},
+		{"use: training, per: day, min: 25%, scope: {model: g2}", 1, false},
+	} {
+		w := newWorld(t, targetHaving("measure: devices, "+c.keys))
+		w.node("n1", "north", "g1", 2)
+		w.node("n2", "north", "g2", 1)
+		id := w.submit("job", 1, "1", gangOfModel("g1"))
+		w.run()
+		keeps := func() bool { return ComposeSteady(w.s.View(), w.docs, w.at, w.at).Problem.Jobs[0].KillMicro > 0 }
+		w.wantPhase(workload.Active, id)
+		expect.Equal(t, "before any report", keeps(), false)
+		s := w.round.Targets()[0]
+		s.Price(Cost{Rate: c.cost, Known: true})
+		w.do(state.Command{Targets: &state.TargetsReported{Targets: []state.TargetStatus{s.Status(w.docs, w.at)}}})
+		expect.Equal(t, fmt.Sprint(c.keys, " at a cost of ", c.cost), keeps(), c.want)
 	}
 }

@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -120,4 +122,54 @@ func TestAPeriodsTargetWarnsAndCatchesUp(t *testing.T) {
 	if day := w.s.Targets["t"].Until(w.at).Today; day.Reached < 250_000 || day.Reached > 270_000 || day.Tally.Misses[0].Millis != 12*workload.HourMillis {
 		t.Errorf("got %+v, want 25 %% after 12 hours behind", day)
 	}
+}
+
+func TestATargetsCodeSaysHowItStands(t *testing.T) {
+	const first = "{kind: Target, name: u, tier: 1, use: coin/KAS, measure: devices, min: 100%}"
+	for _, c := range []struct {
+		keys, rule string
+		want       decide.TargetCode
+	}{
+		{"use: coin/KAS, measure: devices, min: 50%", southSite, decide.TargetNotBinding},
+		{"use: coin/RVN, measure: devices, min: 50%", southSite, decide.TargetMet},
+		{"use: mining, measure: power, min: 50%", southSite, decide.TargetNotBinding},
+		{"use: mining, measure: power, min: 50%", miningBan, decide.TargetUnattainable},
+		{"use: coin/RVN, measure: devices, min: 50%", first, decide.TargetConflict},
+		{"use: mining, measure: devices, min: 100%", quotaSite("2kWh", "day"), decide.TargetConflict},
+		{"use: mining, measure: devices, max: 0%", heatFloor, decide.TargetConflict},
+		{"use: training, measure: power, min: 10%, max: 20%", miningBan, decide.TargetUnattainable},
+	} {
+		w := newWorld(t, c.rule, targetHaving(c.keys))
+		w.node("n1", "north", "g1", 4)
+		expect.Equal(t, c.keys+" under "+c.rule, decide.TargetCode(w.firstTarget().Code), c.want)
+	}
+}
+
+func TestTargetsOfOneTierThatConflictNameEachOther(t *testing.T) {
+	w := newWorld(t, targetHaving("use: mining, measure: devices, min: 100%"),
+		"{kind: Target, name: u, use: training, measure: devices, min: 100%}")
+	w.node("n1", "north", "g1", 2)
+	w.submit("job", 1, "1")
+	w.decide()
+	list := w.round.Targets()
+	expect.Equal(t, "the limits of t", list[0].Limits, []string{"Target/u"})
+	expect.Equal(t, "the limits of u", list[1].Limits, []string{"Target/t"})
+	expect.Equal(t, "one is worse", list[0].WorseThan(list[1]), false)
+}
+
+func TestAPeriodWithoutARecordShowsThePresent(t *testing.T) {
+	w := twoMiningNodes(t, targetHaving("use: training, measure: devices, per: day, min: 50%"))
+	w.submit("job", 1, "1")
+	s := w.firstTarget()
+	expect.Equal(t, "share", s.Actual, 250_000)
+	expect.Equal(t, "limits", s.Limits, []string{LimitJobs})
+}
+
+func TestAPeriodWithALeadIsNotBehind(t *testing.T) {
+	w := twoMiningNodes(t, targetHaving("use: mining, measure: devices, per: day, min: 50%"))
+	w.logTargets()
+	w.pass(time.Hour)
+	w.set(miningBan)
+	s := w.firstTarget()
+	expect.Equal(t, "missed", s.Missed(), false)
 }

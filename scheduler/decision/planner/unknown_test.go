@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -85,4 +86,21 @@ func TestHourYield(t *testing.T) {
 	if _, _, ok := HourYield(w.docs, "none", at, read(-1)); ok {
 		t.Error("no coin has a price")
 	}
+}
+
+func TestALostPriceIsTheSitesOwnHighestOrElseThatOfAnother(t *testing.T) {
+	w := newWorld(t, "{kind: Tariff, name: dear, currency: USD, bands: [{price: 0.3 USD/kWh}]}",
+		"{kind: Site, name: dear, zone: UTC, power: {cap: 1MW}, tariff: dear}")
+	w.pass(time.Hour)
+	w.set(lostPrice, southSite)
+	for site, want := range map[workload.SiteName]int64{"north": 50_000, "south": 300_000, "dear": 0, "nowhere": 0} {
+		expect.Equal(t, string(site), EnergyAhead(w.s.View(), w.docs, w.s.Quotes, site, w.at, w.at+minute)[0].Assumed, want)
+	}
+}
+
+func TestAnHourOfStaleQuotesHasNoYield(t *testing.T) {
+	_, _, ok := HourYield(newWorld(t).docs, "KAS", start, func(feed string, _ workload.Instant) (market.Observation, bool) {
+		return market.Observation{Feed: feed, Value: 100, Unit: market.UnitHashprice, Scale: 9, At: start.Add(-49 * time.Hour)}, true
+	})
+	expect.Equal(t, "priced", ok, false)
 }

@@ -1,0 +1,33 @@
+package planner
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/test/expect"
+)
+
+func TestTheOperatorAveragesJobsSinceTheFirstOfTheWeek(t *testing.T) {
+	w := twoMiningNodes(t)
+	w.submit("job", 2, "1")
+	w.run()
+	w.pass(time.Hour)
+	expect.Equal(t, "load", w.leadersBoard().operator().jobMean(GPUGroup{"north", "g1"}), JobMean{MicroGPUs: 2e6, Bids: 2e6})
+}
+
+func TestTheOperatorCountsTheJobsOfAModelOnce(t *testing.T) {
+	w := newWorld(t, southSite)
+	w.node("n1", "north", "g1", 1)
+	w.node("n2", "north", "g1", 2)
+	w.node("n3", "north", "g2", 1)
+	w.node("s1", "south", "g1", 1)
+	for gpus, want := range map[int64]jobTotals{
+		1: {fullWatts: 3 * 280, meanWatts: 280, net: 1e6 - 280*50},
+		4: {fullWatts: 3 * 280, meanWatts: 3 * 280, net: 1e6 - 4*280*50},
+	} {
+		rule := Rule{Jobs: map[GPUGroup]JobMean{{"north", "g1"}: {MicroGPUs: gpus * 1e6, Bids: 1e6}}}
+		_, got := w.boardByRule(rule).operator().gpusWithJobs("north")
+		expect.Equal(t, fmt.Sprint(gpus, " busy GPUs"), got, want)
+	}
+}

@@ -1,0 +1,60 @@
+package planner
+
+import (
+	"testing"
+
+	"github.com/sluice-project/sluice/test/expect"
+)
+
+func TestAMissedFloorNamesTheLimitThatHasAPrice(t *testing.T) {
+	for rule, want := range map[string]string{
+		cluster("maxMoves: 1"): "Cluster.maxMoves",
+		curtail("600W"):        "power of north",
+	} {
+		w := newWorld(t, miningBan, rule, targetHaving("use: training, measure: devices, min: 100%"))
+		w.node("n1", "north", "g1", 4)
+		w.submitSingles(4, "1")
+		expect.Equal(t, rule, w.firstTarget().Limits, []string{want})
+	}
+}
+
+func TestAFloorCanGrowOnlyWithBothWorkAndDevices(t *testing.T) {
+	for name, c := range map[string]struct {
+		use, rule string
+		jobs      int
+		grows     bool
+		lacks     string
+	}{
+		"all GPUs mine":            {"mining", southSite, 0, false, LimitDevices},
+		"all GPUs train":           {"training", southSite, 3, false, LimitDevices},
+		"a ban":                    {"mining", miningBan, 3, false, "Calendar/ban"},
+		"a ban does not bind jobs": {"training", miningBan, 1, false, LimitJobs},
+		"a cap":                    {"coin/KAS", curtail("300W"), 0, true, "power of north"},
+	} {
+		w := newWorld(t, c.rule, targetHaving("measure: devices, min: 3 GPUs, use: "+c.use))
+		w.node("n1", "north", "g1", 2)
+		w.submitSingles(c.jobs, "1")
+		w.decide()
+		b := w.round.Board
+		expect.Equal(t, name+": can grow", b.canGrow(b.countedBy(0), w.round.Result.Plan), c.grows)
+		expect.Equal(t, name+": lacks", w.round.lacking(0), c.lacks)
+	}
+}
+
+func TestALackOfJobsComesBeforeAnyRule(t *testing.T) {
+	w := twoMiningNodes(t, targetHaving("use: training, measure: devices, min: 100%"), heatFloor)
+	rep := w.round.reportOf(0)
+	rep.With = 1
+	expect.Equal(t, "without jobs", w.round.limits(rep), []string{LimitJobs})
+	w.submitSingles(2, "1")
+	w.set(tenant("default", 0, 1))
+	w.decide()
+	expect.Equal(t, "with a waiting job", w.round.limits(rep), []string{"Tenant/default"})
+}
+
+func TestAGangThatFitsNowhereIsNoBlockedJob(t *testing.T) {
+	w := twoMiningNodes(t, targetHaving("use: training, measure: devices, min: 50%"))
+	w.node("n3", "north", "g1", 1)
+	w.submit("wide", 5, "1")
+	expect.Equal(t, "limits", w.firstTarget().Limits, []string{LimitJobs})
+}
