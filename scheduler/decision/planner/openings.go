@@ -48,8 +48,8 @@ func (o *opening) put(together []int) {
 
 // Openings returns what a round leaves once its plan is carried out, or nil where
 // only rounds may decide. v holds what was inserted while it was decided; fits is
-// false where both together would break a cap or a tenant's limit, so that the
-// round's plan must not be carried out.
+// false where both together would break a cap, a tenant's limit or a budget, so that
+// the round's plan must not be carried out.
 func (r *Round) Openings(v *state.View) (o *Openings, fits bool) {
 	b := r.Board
 	o = &Openings{round: r, draw: slices.Clone(r.draw), classes: make([]opening, len(b.inventory.classes)), held: map[workload.TenantName]int{}, elders: map[kinKey]workload.Rate{}, ridge: r.peakLimits(), purse: r.remainingBudgets()}
@@ -77,6 +77,7 @@ func (r *Round) Openings(v *state.View) (o *Openings, fits bool) {
 		here = here[:0]
 	}
 	inserted := insertedSince(v, b.View)
+	fits = o.chargeBudgets(v, inserted) && fits
 	for i, use := range r.Placed.Uses {
 		dev := b.Inventory.Devices[i]
 		if use.Kind == decide.UseJob {
@@ -125,6 +126,22 @@ func (r *Round) Openings(v *state.View) (o *Openings, fits bool) {
 		}
 	}
 	return o, fits
+}
+
+// chargeBudgets deducts the cost of the starts that the round did not plan, and reports whether the budgets cover it.
+func (o *Openings) chargeBudgets(v *state.View, inserted map[workload.DeviceID]*state.Device) bool {
+	covered := true
+	for id, d := range inserted { // Order does not matter for sums.
+		left, bounded := o.purse[d.Work.Tenant]
+		if !bounded || o.round.PlannedUse(id).Job == d.Assigned.Job {
+			continue
+		}
+		money := market.Money{PerHour: market.PerHour{Gross: d.Work.Rate}}
+		cost := o.round.Board.budgets.costOf(v.Jobs.Ref(d.Assigned.Job), money, 1)
+		covered = covered && cost.fits(left)
+		o.purse[d.Work.Tenant] = left.less(cost)
+	}
+	return covered
 }
 
 // peers is what a job shares with those that it must not pass: all but the bid, the

@@ -353,6 +353,32 @@ func TestOnlyARoundStartsAJobThatOutlastsAWindow(t *testing.T) {
 	expect.Equal(t, "a job that can leave", len(w.insert(w.leaves(), w.submit("job", 1, "1"))), 1)
 }
 
+func TestARoundIsDroppedIfAStartHasTakenItsBudget(t *testing.T) {
+	for span, want := range map[time.Duration]bool{40 * time.Hour: true, 41 * time.Hour: false} {
+		w := twoMiningNodes(t, poorTenant)
+		o := w.leaves()
+		w.submit("planned", 1, "1", ofLab(60*time.Hour))
+		w.decide()
+		w.insert(o, w.submit("arrived", 1, "1", ofLab(span)))
+		_, fits := w.round.Openings(w.s.View())
+		expect.Equal(t, fmt.Sprint("60h fit beside ", span), fits, want)
+	}
+}
+
+func TestAStartDuringARoundUsesUpItsBudget(t *testing.T) {
+	w := twoMiningNodes(t, poorTenant)
+	w.insert(w.leaves(), w.submit("first", 1, "1", ofLab(60*time.Hour)))
+	expect.Equal(t, "starts at 60 of 40 USD", w.insert(w.leaves(), w.submit("second", 1, "1", ofLab(60*time.Hour))), nil)
+	expect.Equal(t, "starts at 40 of 40 USD", len(w.insert(w.leaves(), w.submit("third", 1, "1", ofLab(40*time.Hour)))), 1)
+}
+
+func TestARoundsOwnStartIsChargedOnce(t *testing.T) {
+	w := twoMiningNodes(t, poorTenant)
+	w.submit("planned", 1, "1", ofLab(60*time.Hour))
+	w.run()
+	expect.Equal(t, "starts at 40 of 40 USD", len(w.insert(w.leaves(), w.submit("arrived", 1, "1", ofLab(40*time.Hour)))), 1)
+}
+
 func TestAnArrivalNeedsLikeGPUsOnOneIsland(t *testing.T) {
 	for name, edit := range map[string]func(*workload.Device){
 		"two islands": func(d *workload.Device) { d.Island = "b" },
