@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -55,4 +56,26 @@ func TestABillCoversItsBillingMonth(t *testing.T) {
 			t.Errorf("%s: got %d, want %d", charges, got, want)
 		}
 	}
+}
+
+func TestADayWithoutAMidnightStillContainsItsInstants(t *testing.T) {
+	zone, err := time.LoadLocation("America/Santiago")
+	expect.NoError(t, err)
+	first := workload.InstantOf(time.Date(2024, 9, 7, 22, 0, 0, 0, zone))
+	for at := first; at < first+4*hour; at += hour / 2 {
+		if day := periodOf("day", at, zone); at < day.From || at >= day.Until {
+			t.Errorf("got the day %v, want one that contains %v", day, at)
+		}
+	}
+}
+
+func TestALoopOverMonthsCanEndEarly(t *testing.T) {
+	for month := range Months(&config.Site{Zone: "UTC"}, workload.Window{From: february.From, Until: february.Until + 1}) {
+		expect.Equal(t, "the first month", month, february)
+		break
+	}
+}
+
+func TestASeasonDoesNotLowerAYearlyPrice(t *testing.T) {
+	expect.Equal(t, "59 days at 30 kW", februaryBill(winterContract(t, `{price: 365 USD/kW, per: year, months: feb}`)), "1770.00")
 }
