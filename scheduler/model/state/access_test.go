@@ -199,3 +199,33 @@ func TestTheStoreDoesNotUndoANewerOrder(t *testing.T) {
 		expect.Equal(t, "the store's copy lacks the order", c.s.Stored().Equal(policy()), true)
 	}
 }
+
+func TestATokenIsValidUntilItExpires(t *testing.T) {
+	b := BearerIssued{Expires: 10}
+	expect.Equal(t, "before", b.ValidAt(9), true)
+	expect.Equal(t, "at its expiry", b.ValidAt(10), false)
+}
+
+func TestAPersonsLoginsAreRevokedTogetherWithoutAnAdminToken(t *testing.T) {
+	c := newCluster(t)
+	for id, name := range map[string]string{"1": "bob", "2": "bob", "3": "ann"} {
+		c.do(Command{Bearer: &BearerIssued{ID: id, Name: name, Login: true}})
+	}
+	c.do(Command{Revoke: &TokensRevoked{Person: "bob"}})
+	expect.Equal(t, "tokens", slices.Collect(maps.Keys(c.s.Bearers)), []string{"3"})
+}
+
+func TestANodeIsRevokedBeforeItRegisters(t *testing.T) {
+	c := newCluster(t)
+	c.do(Command{Remove: &NodeRemoved{Node: "x", Revoke: true}})
+	expect.Equal(t, "revoked until", c.s.RevokedUntil("x"), c.at)
+}
+
+func TestARevokedNodeGoesWhenItFallsSilentAndPassesOnItsDrainTurn(t *testing.T) {
+	c := founded(t)
+	c.do(Command{Drain: &NodesDrained{Nodes: []workload.NodeID{"a", "b"}, DrainTerms: DrainTerms{Reboot: true, AtOnce: 1}}})
+	c.do(Command{Remove: &NodeRemoved{Node: "a", Revoke: true}})
+	expect.Equal(t, "b is drained beside a", c.s.Nodes.At("b").Drained(), false)
+	c.silence("a")
+	expect.Equal(t, "b is drained after a", c.s.Nodes.At("b").Drained(), true)
+}

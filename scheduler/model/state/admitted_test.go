@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -79,4 +80,42 @@ func TestALogOfAnEarlierVersionKeepsTheFirstPrice(t *testing.T) {
 	if got := c.s.Devices.At("n1/0").Work; got != before || c.s.Jobs.At(id).CostChanged != 0 {
 		t.Errorf("got %+v and the mark %d, want %+v and none", got, c.s.Jobs.At(id).CostChanged, before)
 	}
+}
+
+func TestRunningJobsDoNotCountAsWaiting(t *testing.T) {
+	c := founded(t)
+	c.running(onA)
+	expect.Equal(t, "refusal", c.s.CheckWaiting("default", 1, 1), nil)
+}
+
+func TestWhichChangesAlterAJobsCost(t *testing.T) {
+	for name, tc := range map[string]struct {
+		edit func(*workload.Spec)
+		want bool
+	}{
+		"tenant":   {ofRed, true},
+		"bid":      {func(s *workload.Spec) { s.Value.Bid = 1 }, true},
+		"gang":     {func(s *workload.Spec) { s.Gang.GPUs = 2 }, true},
+		"attempts": {manyAttempts, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := founded(t)
+			job := c.submit("j", 1)
+			c.do(c.changeOf(job, tc.edit))
+			expect.Equal(t, "cost changed", c.job(job).CostChanged == c.s.Index, tc.want)
+		})
+	}
+}
+
+func TestOnlyTheTenantsOwnRunningJobsOutdateABudgetCheck(t *testing.T) {
+	c := founded(t)
+	job, queued := c.running(onA), c.submit("j", 1)
+	basis := uint64(c.newest(job).Epoch)
+	c.run(c.submit("j", 1, ofRed), "b/0")
+	c.do(c.longer(queued, 1))
+	c.do(c.longer(job, basis))
+	basis = c.s.Index
+	c.do(c.longer(job, basis))
+	c.start(queued, "c/0")
+	c.refuses("budget", c.longer(job, basis))
 }

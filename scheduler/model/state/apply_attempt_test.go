@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -112,4 +113,114 @@ func TestARestoredClusterIsFrozenAndParked(t *testing.T) {
 	expect.Equal(t, "keepers", c.s.Authority.Keepers, nil)
 	expect.Equal(t, "an order's revision of the lost store", c.s.Orders[0].Basis, 0)
 	expect.Equal(t, "revivals", c.s.Revived, []Revival{{After: before, Index: c.s.Index, At: c.at}})
+}
+
+func TestAGangsStepsReachItsNodesAndLeaveEarlierViewsAlone(t *testing.T) {
+	c := founded(t)
+	job := c.submit("j", 2)
+	c.start(job, onAB...)
+	c.replans(reporting(c.event(EventFreed, "a/0")))
+	c.replans(reporting(c.event(EventFreed, "b/0")), "a", "b")
+	c.replans(reporting(c.event(EventStarted, "a/0", c.rank(job))))
+	c.stop(job)
+	c.replans(reporting(c.event(EventStopped, "a/0", c.rank(job), func(e *WorkloadEvent) { e.Saved = true })), "b")
+	c.replans(reporting(c.event(EventFreed, "b/0")))
+	expect.Equal(t, "the job that leaves", c.device("b/0").Leaving, 0)
+	c.expect(job, workload.Queued, workload.Preempted)
+}
+
+func TestAnAttemptKeepsItsFirstOwnExitCode(t *testing.T) {
+	for name, tc := range map[string]struct {
+		first, second WorkloadEvent
+		want          int
+	}{
+		"two failures": {WorkloadEvent{Cause: causeSelf, Code: 3}, WorkloadEvent{Cause: causeSelf, Code: 4}, 3},
+		"a stop":       {WorkloadEvent{Cause: causeOrder, Code: 143}, WorkloadEvent{Cause: causeOrder, Code: 143}, 0},
+		"a reboot":     {WorkloadEvent{Kind: EventExited, Cause: causeReboot, Code: 1}, WorkloadEvent{Cause: causeOrder}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, job := twoNodes(t, SchemaVersion)
+			c.end(job, tc.first, tc.second)
+			expect.Equal(t, "exit code", c.newest(job).Code, tc.want)
+			expect.Equal(t, "saved", c.newest(job).Saved, false)
+		})
+	}
+}
+
+func TestARankThatHasEndedIsNeitherMissedNorStartedAgain(t *testing.T) {
+	c := founded(t)
+	job := c.running(onAB)
+	c.exits(job, "a/0", 0)
+	c.ignores("a late start", reporting(c.event(EventStarted, "a/0", c.rank(job))))
+	c.ignores("its node forgot it", reporting(c.event(EventStopped, "a/0", c.rank(job), causedBy(workload.CauseForgotten))))
+	c.report(c.event(EventStopped, "b/0", c.rank(job), causedBy(workload.CauseForgotten)))
+	c.expect(job, workload.Queued, workload.Lost)
+	expect.Equal(t, "reason", c.job(job).Reason.Code, workload.CodeForgotten)
+}
+
+func TestAStopDoesNotWaitForARankThatHasEnded(t *testing.T) {
+	c := founded(t)
+	job := c.running(onAB)
+	c.exits(job, "a/0", 0)
+	c.stop(job)
+	expect.Equal(t, "leaving a", c.device("a/0").Leaving, 0)
+	expect.Equal(t, "leaving b", c.device("b/0").Leaving, job)
+	c.cancel(job)
+	expect.Equal(t, "the first reason stays", c.newest(job).Reason.Code, workload.CodePreempted)
+	c.exits(job, "b/0", 0)
+	c.use("b/0", workload.Parked)
+	c.expect(job, workload.Cancelled, workload.Preempted)
+}
+
+func TestAGangIsPreemptedAtOnceBeforeItStarts(t *testing.T) {
+	c := founded(t)
+	job := c.submit("j", 1)
+	c.start(job, "a/0")
+	c.stop(job)
+	expect.Equal(t, "preempted", c.newest(job).Preempted, true)
+	expect.Equal(t, "leaving", c.device("a/0").Leaving, 0)
+	expect.Equal(t, "checkpoint nodes", c.job(job).CheckpointNodes, nil)
+	expect.Equal(t, "past use", c.s.Used, nil)
+	c.cancel(job)
+	c.expect(job, workload.Cancelled, workload.Preempted)
+}
+
+func TestADeviceShowsTheStartOfACapFromVersion13(t *testing.T) {
+	for version, want := range map[int]bool{Version12: false, Version13: true} {
+		c := upgraded(t, version)
+		why := workload.Why(workload.CodePreempted, workload.FigFrom.Of(c.at))
+		c.do(Command{Plan: &Plan{Stops: []Stop{{Job: c.running(onA), Attempt: 1, Reason: why}}}})
+		_, shown := c.device("a/0").Reason.Value(workload.FigFrom)
+		expect.Equal(t, fmt.Sprint("version ", version), shown, want)
+	}
+}
+
+func TestAFailureSaysWhatItsNodeReported(t *testing.T) {
+	for want, end := range map[string]WorkloadEvent{
+		"no such file": {Kind: EventStartFailed, Note: "no such file"},
+		"not told":     {Kind: EventExited, Cause: causeOOM},
+	} {
+		c := founded(t)
+		job := c.running(onA)
+		c.report(c.event(end.Kind, "a/0", c.rank(job), exit(1), func(e *WorkloadEvent) { e.Cause, e.Note = end.Cause, end.Note }))
+		expect.Equal(t, "figures after code and node", c.newest(job).Reason.Figures[2:], []workload.Figure{workload.FigBecause.Of(want)})
+	}
+}
+
+func TestAnAttemptsEndEndsItsSuspension(t *testing.T) {
+	c := founded(t)
+	job := c.running(onA)
+	c.steer(JobSteered{Job: job, Suspend: true})
+	c.pass(1000)
+	c.exits(job, "a/0", 1)
+	expect.Equal(t, "suspended time", c.newest(job).SuspendedTime(c.at+oneHour), 1000)
+}
+
+func TestABackoffDoesNotUndoALaterBegin(t *testing.T) {
+	c := founded(t)
+	job := c.running(onAB)
+	c.exits(job, "a/0", 1)
+	c.do(c.changeOf(job, func(s *workload.Spec) { s.NotBefore = c.at + oneHour }))
+	c.freed("b/0")
+	expect.Equal(t, "not before", c.job(job).NotBefore, c.at+oneHour)
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -42,4 +43,16 @@ func TestAuthoritySteps(t *testing.T) {
 	if a := s.Authority; string(a.CA) != "b" || a.Step != AuthorityTrusted || len(a.Past) != 1 || string(a.Past[0]) != "before a" {
 		t.Errorf("%+v", a)
 	}
+}
+
+func TestARotationNeedsAllItsPartsAndRetiresTheOldCertificateLast(t *testing.T) {
+	c := newCluster(t)
+	x := []byte("x")
+	for _, a := range []AuthorityChanged{{Key: x, From: x}, {CA: x, From: x}, {CA: x, Key: x}} {
+		a.Step = AuthorityTrusted
+		c.refuses("lacks", Command{Authority: &a})
+	}
+	c.do(Command{Authority: &AuthorityChanged{Step: AuthorityTrusted, CA: x, Key: x, From: x}})
+	c.do(Command{Authority: &AuthorityChanged{Step: AuthorityUsed}})
+	expect.Equal(t, "dropped certificates", c.s.Authority.Past, nil)
 }

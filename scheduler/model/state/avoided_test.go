@@ -62,3 +62,10 @@ func TestReadingsStayWithTheirHardware(t *testing.T) {
 	c.do(Command{Node: hello})
 	expect.Equal(t, "another card", c.s.Devices.At("a/0").Readings, nil)
 }
+
+func TestAnAvoidedPoolComesFirstAndExplainsNoRefusal(t *testing.T) {
+	miner, pool := market.Avoid{Miner: "m", Cause: market.MinerMissing}, market.Avoid{Pool: "p", Cause: market.PoolUnreachable}
+	d := Device{Avoids: []market.Avoid{miner, pool}}
+	expect.Equal(t, "order", d.AvoidsByWeight(), []market.Avoid{pool, miner})
+	expect.Equal(t, "explained", d.explains(&Failure{Pool: "p", Quit: workload.Quit{Refused: workload.LoginRefused}}), false)
+}

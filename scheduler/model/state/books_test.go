@@ -1,11 +1,14 @@
 package state
 
 import (
+	"fmt"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -90,4 +93,84 @@ func linesOf(s *ledger.Sheet) map[hourLine]ledger.Sum {
 		add(hourLine{c.Hour, l}, ledger.Sum{Booked: c.Got})
 	}
 	return out
+}
+
+// countCoins has 1 GH/s find one KAS an hour, of unknown worth.
+func (c *cluster) countCoins() {
+	c.t.Helper()
+	c.setPolicy(`{kind: Feed, name: net, sources: [{value: 1}]}`, `{kind: Feed, name: usd, sources: [{value: 1}]}`,
+		`{kind: Coin, name: KAS, algorithm: kheavyhash, price: {feed: usd}, difficulty: {feed: net},
+		  block: {reward: 1, hashesPerDifficulty: 1000000}}`)
+	c.quote("net", 3_600_000, market.UnitDifficulty)
+}
+
+func (c *cluster) quote(feed string, value int64, unit market.Unit) {
+	c.t.Helper()
+	c.do(Command{Quotes: &QuotesObserved{Observations: []market.Observation{{Feed: feed, Value: value, Unit: unit, At: c.at}}}})
+}
+
+func sumOfUse(sheet *ledger.Sheet, use workload.UseKind) (sum ledger.Sum) {
+	for k, row := range sheet.Rows {
+		if k.Use == use {
+			sum.Add(*row)
+		}
+	}
+	return sum
+}
+
+func TestCoinsAreCountedAtTheDifficultyOfTheirHour(t *testing.T) {
+	c, _ := minedHour(t, QuotesObserved{})
+	c.countCoins()
+	c.pass(oneHour)
+	c.quote("net", 4_000_000, market.UnitDifficulty)
+	c.tick(oneHour)
+	got := sumOfUse(c.s.TakeSheet(), workload.Mining)
+	expect.Equal(t, "coins", got.Coins, 1e9+0.9e9)
+	expect.Equal(t, "without a price", got.UnpricedCoins, got.Coins)
+}
+
+func TestRowsFollowANewHallAndANewEntity(t *testing.T) {
+	c, _ := minedHour(t, QuotesObserved{})
+	for _, step := range []func(){
+		func() {},
+		func() {
+			c.setPolicy(`{kind: Site, name: north, zone: America/New_York, power: {cap: 9kW}, legalEntity: acme}`)
+		},
+		func() { c.describe("a/0", func(d *Device) { d.Seat.Hall = "h" }) },
+	} {
+		step()
+		c.pass(oneMinute)
+		c.startMiner("a/0")
+	}
+	got := map[string]int64{}
+	for k, row := range c.s.TakeSheet().Rows {
+		got[fmt.Sprintf("%d/%s/%s", k.Day, k.Entity, k.Hall)] += row.Millis
+	}
+	expect.Equal(t, "time by day, entity and hall", got, map[string]int64{
+		"20231115//": oneMinute, "20231114/acme/": oneMinute, "20231114/acme/h": oneMinute,
+	})
+}
+
+func TestSeededBooksShowACorrectionInItsLaterMonth(t *testing.T) {
+	s := New()
+	s.Book = &ledger.Book{}
+	m := Moved{Hour: 0, Into: 31 * 24 * oneHour, Site: "north", Use: workload.Mining}
+	booked := ledger.Booked{Revenue: 1, Energy: 2, WattMillis: 3, UnpricedWattMillis: 4, UnpricedMining: 5, EstimatedWattMillis: 6}
+	m.add(7, booked)
+	s.Pricing.Moved = []Moved{m}
+	key := ledger.Key{Hour: m.Into, Day: 19700201, Dimensions: ledger.Dimensions{Site: "north", Use: workload.Mining, Fix: 197001}}
+	expect.Equal(t, "row", s.SheetOfHours().Rows[key], &ledger.Sum{Millis: 7, Booked: booked})
+}
+
+func TestAReplicasLostWorkIsBookedForItsService(t *testing.T) {
+	c := raisedCluster(t)
+	job := c.readyReplica()
+	c.s.KeepSheet()
+	c.pass(1000)
+	c.ended(job, EventExited, 1, &Told{Lost: 400})
+	lost := map[workload.ServiceID]int64{}
+	for k, row := range c.s.TakeSheet().Rows {
+		lost[k.Service] += row.Lost
+	}
+	expect.Equal(t, "lost", lost[chat], 400)
 }

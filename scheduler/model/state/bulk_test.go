@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -203,4 +204,19 @@ func drawDocumentCommand(t *rapid.T, s *State, limit int64) Command {
 	spec.Tenant, spec.Run.Env, spec.After = tenant, PatchEnv(spec.Run.Env, env), after
 	change := JobChanged{Job: j.ID, Over: j.Changes, Spec: spec, MaxDocuments: limit}.Abridged(j)
 	return Command{Changed: &change}
+}
+
+func TestAnAbridgedChangeCarriesNewDependencies(t *testing.T) {
+	j := Job{Spec: plainSpec()}
+	spec := plainSpec()
+	spec.After = []workload.After{{Job: "1"}}
+	short := JobChanged{Spec: spec}.Abridged(j)
+	expect.Equal(t, "the logged command line", short.Spec.Run.Command, nil)
+	expect.Equal(t, "the whole spec", short.SpecFor(j), spec)
+}
+
+func TestAReplicaIsNoTaskOfAnArray(t *testing.T) {
+	var j Job
+	j.setSpec(workload.Spec{Replica: &workload.Replica{}}.WithTask(workload.Task{Index: "1"}))
+	expect.Equal(t, "task", j.Task, workload.Task{})
 }

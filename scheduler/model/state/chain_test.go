@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -241,4 +242,103 @@ func BenchmarkLargeArray(b *testing.B) {
 			b.Fatal(r)
 		}
 	}
+}
+
+func TestWhenALateSuccessorIsRefused(t *testing.T) {
+	over, live := Attempt{Number: 1, Phase: workload.Exited}, Attempt{Number: 2, Phase: workload.Running}
+	continued := workload.Why(workload.CodeContinued)
+	for name, tc := range map[string]struct {
+		job  Job
+		at   workload.Instant
+		want string
+	}{
+		"cancelled an hour ago": {Job{Phase: workload.Cancelled, Attempts: []Attempt{over}}, oneHour, "was cancelled"},
+		"cancelled long ago":    {Job{Phase: workload.Cancelled, Attempts: []Attempt{over}}, oneHour + 1, ""},
+		"continued":             {Job{Phase: workload.Cancelled, Reason: continued, Attempts: []Attempt{over}}, 1, "successor already"},
+		"ran again":             {Job{Phase: workload.Failed, Attempts: []Attempt{over, live}}, 1, "queued again"},
+		"succeeded":             {Job{Phase: workload.Succeeded, Attempts: []Attempt{over}}, 1, ""},
+		"an unknown attempt":    {Job{Phase: workload.Cancelled}, 1, ""},
+	} {
+		s := New()
+		s.At = tc.at
+		s.Jobs.Put(1, tc.job)
+		_, _, err := s.predecessor(workload.AttemptID{Job: 1, Attempt: 1}, tc.job.Spec)
+		if (err == nil) != (tc.want == "") || (err != nil && !strings.Contains(err.Text, tc.want)) {
+			t.Errorf("%s: got %v, want %q", name, err, tc.want)
+		}
+	}
+}
+
+func TestEveryAlternativeOfASuccessorWaitsForItsElder(t *testing.T) {
+	own := []workload.After{{Job: "1"}, {Job: "2"}, {Job: "3", Way: 1}}
+	expect.Equal(t, "added", afterEndOf(own, 9)[3:], []workload.After{{Job: "9", On: workload.OnEnd}, {Job: "9", On: workload.OnEnd, Way: 1}})
+}
+
+func TestASuccessorCountsAsSignalledNearTheLimitOrWithoutContact(t *testing.T) {
+	const signal = 9*oneMinute - 15_000 // The limit is 10 minutes, the lead one, and the slack 15 s.
+	silence, unwatched := Command{Silent: &NodesSilent{Nodes: []workload.NodeID{"a"}}}, Command{Unwatched: &FleetUnwatched{}}
+	nothing := Command{Noted: &DeedNoted{}}
+	for name, tc := range map[string]struct {
+		version int
+		edit    func(*workload.Spec)
+		ran     int64
+		then    Command
+		want    bool
+	}{
+		"early":            {Version12, link, signal - 1, nothing, false},
+		"at the signal":    {Version12, link, signal, nothing, true},
+		"without a signal": {Version12, func(s *workload.Spec) { s.Run.Env = nil }, 10 * oneMinute, nothing, false},
+		"without a limit":  {Version12, func(s *workload.Spec) { s.Limits.Time = 0 }, signal, nothing, false},
+		"a silent node":    {Version11, link, 0, silence, true},
+		"no leader":        {Version12, link, 0, unwatched, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := upgraded(t, tc.version)
+			job := c.running(onA, link, tc.edit)
+			c.pass(tc.ran)
+			c.do(tc.then)
+			c.from(job)
+			expect.Equal(t, "signalled", c.newest(job).Saving, tc.want)
+		})
+	}
+}
+
+func TestASuccessorReplacesAnAttemptThatItsNodeStopped(t *testing.T) {
+	s := New()
+	s.Wall = 16_000
+	s.putJob(Job{ID: 1, Phase: workload.Queued})
+	s.putJob(Job{ID: 2, Phase: workload.Cancelled})
+	s.putJob(Job{ID: 3, Phase: workload.Cancelled, Reason: workload.Why(workload.CodeContinued)})
+	for name, tc := range map[string]struct {
+		code   workload.Code
+		course Course
+		want   bool
+	}{
+		"cut":                   {workload.CodeCut, Course{Successor: 1, Handed: 1000}, true},
+		"lost":                  {workload.CodeLost, Course{Successor: 1, Handed: 1000}, true},
+		"submitted too early":   {workload.CodeCut, Course{Successor: 1, Handed: 999}, false},
+		"preempted":             {workload.CodePreempted, Course{Successor: 1, Handed: 1000}, false},
+		"a cancelled successor": {workload.CodeCut, Course{Successor: 2, Saving: true}, false},
+		"a continued successor": {workload.CodeCut, Course{Successor: 3, Saving: true}, true},
+		"a forgotten successor": {workload.CodeCut, Course{Successor: 4, Saving: true}, false},
+	} {
+		expect.Equal(t, name, s.continued(Attempt{Reason: workload.Why(tc.code), Course: tc.course}), tc.want)
+	}
+}
+
+func TestOnlyDependenciesOnTheEndPassToASuccessor(t *testing.T) {
+	s := New()
+	list := func(first workload.After) []workload.After {
+		return []workload.After{first, {Job: "1", On: workload.OnStart}, {Job: "1", Whole: true}, {Job: "8"}}
+	}
+	spec := workload.Spec{After: list(workload.After{Job: "1"})}
+	s.putJob(Job{ID: 2, Phase: workload.Held, Spec: spec})
+	s.putJob(Job{ID: 3, Phase: workload.Waiting, Spec: spec})
+	s.putJob(Job{ID: 4, Phase: workload.Cancelled, Spec: spec})
+	s.putJob(Job{ID: 9, Phase: workload.Waiting, Spec: workload.Spec{After: []workload.After{{Job: "3"}}}})
+	s.transferToSuccessor(Job{ID: 1}, 9)
+	expect.Equal(t, "a held job", s.Jobs.At(2).Spec.After, list(workload.After{Job: "9"}))
+	expect.Equal(t, "a job that the successor needs", s.Jobs.At(3).Spec.After, list(workload.After{Job: "1", On: workload.OnEnd}))
+	expect.Equal(t, "an ended job", s.Jobs.At(4).Spec.After, list(workload.After{Job: "1"}))
+	expect.Equal(t, "changes of an unrelated job", s.Jobs.At(9).Changes, 0)
 }

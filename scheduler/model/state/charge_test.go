@@ -162,3 +162,31 @@ func TestAShadowsNewDaysReplaceItsLastOnes(t *testing.T) {
 	c.do(record("y", 2))
 	expect.Equal(t, "another policy", c.s.Shadow, record("y", 2).Shadow)
 }
+
+func TestASlowedDeviceChargesForItsSpeed(t *testing.T) {
+	s := New()
+	d := Device{Device: gpu("a", 0), Work: Work{PowerCap: 200, Rate: 7}}
+	s.Policy = policy()
+	expect.Equal(t, "without a speed", s.Charge(d, 1e6), 7)
+	s.Policy = policyOfTexts(t, `{kind: DeviceProfile, model: g1, idle: 20W,
+	  training: {speed: 1, power: 300W, powerSteps: [{cap: 200W, speed: 0.8}]}}`)
+	expect.Equal(t, "slowed", s.Charge(d, 1e6), 0.8e6)
+}
+
+func TestOnlyANewBidFromVersion12ChangesTheCharge(t *testing.T) {
+	for version, bid := range map[int]workload.Rate{Version11: 3e6, Version12: 0} {
+		c := upgraded(t, version, pricedProfile)
+		c.do(c.changeOf(c.running(onA), func(s *workload.Spec) { s.Value.Bid = bid }))
+		expect.Equal(t, "the plan's rate", c.device("a/0").Work.Rate, 1e6)
+	}
+}
+
+func TestDeletedTenantsAreNotedFromVersion12(t *testing.T) {
+	for version, want := range map[int]map[workload.TenantName]workload.JobID{Version11: nil, Version12: {"red": 1}} {
+		c := upgraded(t, version, `{kind: Tenant, name: red}`)
+		c.setPolicy()
+		expect.Equal(t, "deleted", c.s.DeletedTenants, want)
+		c.setPolicy(`{kind: Tenant, name: red}`)
+		expect.Equal(t, "applied again", c.s.DeletedTenants, nil)
+	}
+}

@@ -1,9 +1,11 @@
 package state
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/legacy"
 )
@@ -122,4 +124,39 @@ func TestANewClusterChoosesEarlierBehaviours(t *testing.T) {
 			t.Errorf("%s: got %v for Swagger 2, first of array, bindings and job files, want %v", keys, got, want)
 		}
 	}
+}
+
+func TestANodeKeepsOneRecordOfEachOfItsNewestClones(t *testing.T) {
+	c := founded(t)
+	seen := func(node workload.NodeID, boot workload.BootID) Command {
+		return Command{Clone: &CloneSeen{Node: node, Boot: boot, Host: Host{Hardware: string(boot)}}}
+	}
+	c.refuses("not running on another", seen("x", "0"))
+	c.refuses("not running on another", seen("a", "boot-1"))
+	c.do(seen("b", "0"))
+	c.do(seen("a", "0"))
+	c.do(seen("a", "0"))
+	expect.Equal(t, "records", len(c.s.Clones), 2)
+	for i := range maxClones {
+		c.do(seen("a", workload.BootID(fmt.Sprint(i+1))))
+	}
+	expect.Equal(t, "records at the limit", len(c.s.Clones), 1+maxClones)
+	_, known := c.s.CloneOf(NodeRegistered{Node: "a", Boot: "0"})
+	expect.Equal(t, "the oldest is known", known, false)
+	expect.Equal(t, "active after two missed entries", c.s.Clones[0].Active(c.at.Add(2*CloneLogEvery)), false)
+}
+
+func TestACloneDoesNotShutOutOtherMachines(t *testing.T) {
+	c := founded(t)
+	c.running(onAB)
+	c.do(Command{Clone: &CloneSeen{Node: "a", Boot: "copy"}})
+	for name, n := range map[string]NodeRegistered{
+		"the node's own boot":   {Node: "a", Boot: "boot-1"},
+		"another node's reboot": {Node: "b", Boot: "boot-2"},
+		"a first digest":        {Node: "b", Boot: "boot-2", Host: Host{Hardware: "h"}},
+	} {
+		expect.Equal(t, name, c.s.CheckMachine(n), nil)
+	}
+	c.do(Command{Node: &NodeRegistered{Node: "d", Boot: "copy"}})
+	expect.Equal(t, "clones once it has its own name", len(c.s.Clones), 0)
 }

@@ -2,9 +2,11 @@ package state
 
 import (
 	"testing"
+	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -104,4 +106,28 @@ func TestAMonthThatTwoPeopleClose(t *testing.T) {
 	if c, ok := s.ClosedMonth(202611); !ok || c.By != "bob, ann" || s.Closing != nil {
 		t.Errorf("%+v, closing %+v", c, s.Closing)
 	}
+}
+
+func TestAMonthClosesOnceItHasEndedInTheLastZone(t *testing.T) {
+	c := newCluster(t)
+	c.at = workload.InstantOf(time.Date(2024, 1, 1, 5, 0, 0, 0, time.UTC)) - 1
+	c.setPolicy(`{kind: Site, name: west, zone: America/New_York, power: {cap: 9kW}}`)
+	december := Command{Closed: &MonthClosed{Month: 202312, Digest: "d"}}
+	c.refuses("has not ended", december)
+	c.pass(1)
+	c.do(december)
+	c.do(Command{Closed: &MonthClosed{Month: 202301, Digest: "d"}})
+	for _, bad := range []MonthClosed{{Month: 202200, Digest: "d"}, {Month: 202213, Digest: "d"}, {Month: 202205}} {
+		c.refuses("not a valid month", Command{Closed: &bad})
+	}
+}
+
+func TestASecondSignatureLeavesOtherMonthsWaiting(t *testing.T) {
+	c := newCluster(t)
+	c.s.Policy = config.NewSet(config.Document{Kind: config.KindCluster, Name: "default", Cluster: &config.Cluster{SecondCloser: true}})
+	c.do(Command{Actor: "ann", Closed: &MonthClosed{Month: 202301, Digest: "d"}})
+	for _, actor := range []string{"ann", "bob"} {
+		c.do(Command{Actor: actor, Closed: &MonthClosed{Month: 202302, Digest: "d"}})
+	}
+	expect.Equal(t, "waiting", c.s.Closing, []ClosedMonth{{MonthClosed{Month: 202301, Digest: "d"}, "ann", c.at}})
 }

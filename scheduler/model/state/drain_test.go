@@ -84,3 +84,66 @@ func TestAFailedDriverHidesNoGPU(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeIsDrainedOnceItsOwnDevicesRest(t *testing.T) {
+	for name, tc := range map[string]struct {
+		edit func(*Device)
+		want workload.ServiceStep
+	}{
+		"busy":            {func(d *Device) { d.Busy = true }, workload.StepDraining},
+		"a job leaves":    {func(d *Device) { d.Leaving = 1 }, workload.StepDraining},
+		"ordered to mine": {func(d *Device) { d.Assigned = useMining }, workload.StepDraining},
+		"offline":         {func(d *Device) { d.Busy, d.Use = true, useOffline }, workload.StepDrained},
+		"on the network":  {func(d *Device) { d.Busy, d.Seat.Address = true, "asic-1" }, workload.StepDrained},
+	} {
+		s, d := New(), Device{Assigned: useParked}
+		tc.edit(&d)
+		s.Devices.Put("a/0", d)
+		expect.Equal(t, name, s.StepOf(Node{Devices: onA, Drain: &Drain{Step: workload.StepDraining}}), tc.want)
+	}
+}
+
+func TestADrainedNodeMinesUntilItsLastJobEnds(t *testing.T) {
+	c := founded(t)
+	job := c.running(onA)
+	c.do(Command{Drain: &NodesDrained{Nodes: []workload.NodeID{"a"}, DrainTerms: DrainTerms{Within: new(time.Duration(0))}}})
+	expect.Equal(t, "GPUs to test", c.s.Nodes.At("a").Drain.GPUs, nil)
+	c.startMiner("a/1")
+	c.exits(job, "a/0", 0)
+	c.describe("a/1", func(d *Device) { d.Seat.Address = "asic-1" })
+	r := c.try(Command{Plan: &Plan{Moves: []Move{c.mine("a/0"), c.mine("a/1")}}})
+	expect.Equal(t, "refused", r.Refused, []Refusal{{Device: "a/0", Text: "its node was drained meanwhile"}})
+}
+
+func TestAFailedCheckClosesANode(t *testing.T) {
+	why, closed := New().NodeClosed(Node{Drivers: []workload.DriverStatus{{Driver: workload.CheckDisk, State: workload.DriverFailed}}}, 0)
+	expect.Equal(t, "closed", closed, true)
+	expect.Equal(t, "reason", why.Code, workload.CodeNodeFault)
+}
+
+func TestAFailedUpdateHaltsTheRestOfItsOrder(t *testing.T) {
+	c := founded(t)
+	c.refuses("no node specified", Command{Drain: &NodesDrained{}})
+	c.refuses("a year", Command{Drain: &NodesDrained{DrainTerms: DrainTerms{Within: new(367 * 24 * time.Hour)}}})
+	c.do(Command{Drain: &NodesDrained{Nodes: c.s.NodeIDs(), DrainTerms: DrainTerms{Update: true, AtOnce: 2}}})
+	order := c.s.Index
+	c.s.setStrikes("b", []Strike{{Job: 1}})
+	c.do(Command{Serviced: &NodeServiced{Node: "a", Order: order, Step: workload.StepFailed}})
+	c.do(Command{Serviced: &NodeServiced{Node: "b", Order: order, Step: workload.StepDone}})
+	expect.Equal(t, "b's drain", c.s.Nodes.At("b").Drain, nil)
+	expect.Equal(t, "b's strikes", c.s.Nodes.At("b").Strikes, nil)
+	expect.Equal(t, "c's step", c.s.Nodes.At("c").Drain.Step, workload.StepWaiting)
+	c.do(Command{Serviced: &NodeServiced{Node: "a", Order: order, Step: workload.StepUpdating}})
+	c.silence("a")
+	c.do(Command{Resume: &NodesResumed{Nodes: []workload.NodeID{"a"}}})
+	expect.Equal(t, "c's step once a is resumed", c.s.Nodes.At("c").Drain.Step, workload.StepDraining)
+}
+
+func TestAMaintenanceTestsThePresentGPUs(t *testing.T) {
+	c := newest(t, "a")
+	c.register("a", 3)
+	c.describe("a/1", func(d *Device) { d.Health, d.Code = workload.Failing, workload.FaultDriver })
+	c.describe("a/2", func(d *Device) { d.Kind = workload.ASIC })
+	c.do(Command{Drain: &NodesDrained{Nodes: c.s.NodeIDs(), DrainTerms: DrainTerms{Reboot: true}}})
+	expect.Equal(t, "GPUs", c.s.Nodes.At("a").Service().GPUs, []workload.DeviceID{"a/0", "a/1"})
+}

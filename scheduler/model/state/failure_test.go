@@ -3,6 +3,7 @@ package state
 import (
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -104,5 +105,42 @@ func TestOlderEndsCountNothing(t *testing.T) {
 	}
 	if v := (Command{Events: &WorkloadsReported{Events: []WorkloadEvent{{}, {Cause: "self", Quit: &workload.Quit{}}}}}).Needs(); v != Version10 {
 		t.Errorf("one with its last words needs version %d", v)
+	}
+}
+
+func TestOnlyTheOrderedMinersOwnExitCountsAsAFailure(t *testing.T) {
+	for name, tc := range map[string]struct {
+		assigned workload.Use
+		kind     EventKind
+		epoch    workload.Epoch
+		coin     workload.CoinName
+		want     int
+	}{
+		"its own exit":     {useMining, EventExited, 2, "KAS", 4},
+		"another coin":     {useMining, EventExited, 2, "RVN", 1},
+		"a stop":           {useMining, EventStopped, 2, "KAS", 3},
+		"an earlier order": {useMining, EventExited, 1, "KAS", 3},
+		"parked":           {useParked, EventExited, 2, "KAS", 3},
+	} {
+		d := Device{Assigned: tc.assigned, Epoch: 2, Work: Work{Pool: "p", Coin: tc.coin}, Failures: 3, Failed: &Failure{Coin: "KAS"}}
+		d.recordEnd(WorkloadEvent{Kind: tc.kind, Epoch: tc.epoch, Quit: &workload.Quit{}}, 0)
+		expect.Equal(t, name, d.Failures, tc.want)
+	}
+}
+
+func TestWhenAParkedDeviceStillCountsAsFailing(t *testing.T) {
+	for name, tc := range map[string]struct {
+		edit func(*Device)
+		want bool
+	}{
+		"repeated":         {func(d *Device) { d.Failures, d.Failed.Again = 2, 1 }, true},
+		"restarted":        {func(d *Device) { d.Failed.Again = 1 }, false},
+		"ran for a minute": {func(d *Device) { d.Failed.Ran = oneMinute }, false},
+		"silent":           {func(d *Device) { d.Use = useUnknown }, false},
+		"offline":          {func(d *Device) { d.Use = useOffline }, false},
+	} {
+		d := Device{Assigned: useParked, Failures: 1, Failed: &Failure{Kind: EventExited}}
+		tc.edit(&d)
+		expect.Equal(t, name, d.Failing(1) != nil, tc.want)
 	}
 }

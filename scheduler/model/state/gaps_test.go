@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -238,5 +239,74 @@ func TestAnOutageLosesWorkOnlyUntilTheLeaseEnds(t *testing.T) {
 		if got := c.s.Jobs.At(job).Lost.DeviceMillis; got != want {
 			t.Errorf("after %d ms: got %d ms of lost work, want %d", outage, got, want)
 		}
+	}
+}
+
+func TestTheUnseenSpanCoversOnlyEndedGaps(t *testing.T) {
+	s := New()
+	s.Nodes.Put("a", Node{Devices: []workload.DeviceID{"a/0", "a/1", "a/2"}})
+	for id, gap := range map[workload.DeviceID]Gap{"a/0": {From: 5, To: 9}, "a/1": {From: 3, To: 6}, "a/2": {From: 1}} {
+		s.Devices.Put(id, Device{Gaps: []Gap{gap}})
+	}
+	from, until := s.Unseen("a")
+	expect.Equal(t, "from", from, 3)
+	expect.Equal(t, "until", until, 9)
+}
+
+func TestAGapLastsFromTheRaiseUntilTheNodeRegisters(t *testing.T) {
+	c := upgraded(t, Version11)
+	c.silence("a", "b")
+	c.do(Command{Raise: &SchemaRaised{To: Version12}})
+	c.register("b", 2)
+	expect.Equal(t, "gaps without length", len(c.device("b/0").Gaps), 0)
+	c.pass(5)
+	c.tellWork("a/0")
+	c.replans(Command{Node: registration("a", 2)}, "a")
+	expect.Equal(t, "gaps", c.device("a/0").Gaps, []Gap{{From: c.at - 5, To: c.at, Site: "north"}})
+}
+
+func TestAGapStaysWithTheSiteWhereItBegan(t *testing.T) {
+	c := founded(t)
+	c.silence("a")
+	c.fence("a", "boot-1")
+	moved := registration("a", 2)
+	moved.Site = "south"
+	c.do(Command{Node: moved})
+	expect.Equal(t, "site", c.s.Book.Open.Of("a/0").Site, "north")
+}
+
+func TestAnOrderIsRememberedWhileTheDeviceStillWorksOnIt(t *testing.T) {
+	for _, end := range []EventKind{EventFreed, EventStarted} {
+		c := founded(t)
+		c.startMiner("a/0")
+		epoch := c.device("a/0").Epoch
+		c.park("a/0")
+		c.do(Command{Plan: &Plan{Moves: []Move{c.mine("a/0")}}})
+		expect.Equal(t, "after two orders", c.device("a/0").Superseded.Epoch, epoch)
+		c.report(c.event(end, "a/0"))
+		expect.Equal(t, "once "+string(end), c.device("a/0").Superseded, nil)
+	}
+	old := mining(t)
+	old.park("n1/0")
+	expect.Equal(t, "before version 12", old.device("n1/0").Superseded, nil)
+}
+
+func TestOnlyAJobsOwnLongGapEndsItsWork(t *testing.T) {
+	for name, tc := range map[string]struct {
+		version        int
+		job            workload.JobID
+		from, to, want workload.Instant
+	}{
+		"longer than the lease": {Version13, 1, 100, 0, 1100},
+		"shorter":               {Version13, 1, 100, 200, 9000},
+		"before its start":      {Version13, 1, 99, 0, 9000},
+		"another job's":         {Version13, 2, 100, 0, 9000},
+		"before version 13":     {Version12, 1, 100, 0, 9000},
+	} {
+		s := New()
+		s.Schema, s.At = tc.version, 9000
+		grant := Grant{Use: workload.Use{Job: tc.job}, Lease: time.Second}
+		s.Devices.Put("a/0", Device{Gaps: []Gap{{From: tc.from, To: tc.to, Grants: []Grant{grant}}}})
+		expect.Equal(t, name, s.lastWork(1, Attempt{Started: 100, Devices: onA}), tc.want)
 	}
 }

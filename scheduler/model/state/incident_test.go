@@ -3,6 +3,7 @@ package state
 import (
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -50,4 +51,14 @@ func TestIncidentsHaveOneOwner(t *testing.T) {
 	if i, _ := s.Incident("feed/btc"); i != (Incident{Key: "feed/btc", Since: 4000}) {
 		t.Errorf("when it comes again it is %+v", i)
 	}
+}
+
+func TestAnIncidentIsTakenBeforeItIsLoggedAndBeginsAgainWithoutAnOwner(t *testing.T) {
+	c := newCluster(t)
+	for _, note := range []string{"first", "second"} {
+		c.do(Command{Actor: "ann", Taken: &IncidentTaken{Key: "k", Note: note}})
+	}
+	expect.Equal(t, "taken", c.s.Incidents, []Incident{{Key: "k", Since: c.at, Owner: "ann", Note: "second", Taken: c.at}})
+	c.do(Command{Incidents: &IncidentsChanged{Ended: []string{"k"}, Begun: []string{"", "k"}}})
+	expect.Equal(t, "begun again", c.s.Incidents, []Incident{{Key: "k", Since: c.at}})
 }

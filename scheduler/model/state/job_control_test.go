@@ -121,3 +121,21 @@ func TestAPlanCannotBookNegativeWorkOrADeviceTwice(t *testing.T) {
 	expect.Equal(t, "refused and done", [2]int{len(r.Refused), c.s.Plan.Moves}, [2]int{1, 1})
 	expect.Equal(t, "baseline", c.s.Book.Base.Gain, 3)
 }
+
+func TestAnEndedJobIsRequeuedLikeANewOne(t *testing.T) {
+	c := founded(t)
+	job := c.submit("j", 6, waitsFor(c.submit("j", 1), workload.OnEnd))
+	requeue := JobSteered{Job: job, Requeue: true, Ended: true}
+	c.cancel(job)
+	c.steer(requeue)
+	expect.Equal(t, "it waits again", c.phases(job), "w")
+	c.cancel(job)
+	requeue.Hold = true
+	c.steer(requeue)
+	expect.Equal(t, "with a hold", c.phases(job), "h")
+	c.cancel(job)
+	c.refuses("has already", Command{Steer: &JobSteered{Job: job, Hold: true, Ended: true}})
+	c.silence("a")
+	c.do(Command{Remove: &NodeRemoved{Node: "a"}})
+	c.refuses("needs 6 GPUs", Command{Steer: &requeue})
+}

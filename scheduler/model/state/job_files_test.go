@@ -2,8 +2,10 @@ package state
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -47,5 +49,79 @@ func TestOnlyACheckpointOfTheSameAccountBeginsAJob(t *testing.T) {
 		if got := err == nil && *seed == (Seed{Job: 1, Dir: "/ckpt", Epoch: 9}); got != tt.want {
 			t.Errorf("%+v: got %v, %v", tt, seed, err)
 		}
+	}
+}
+
+func TestWhichJobsKeepAFolder(t *testing.T) {
+	for name, tc := range map[string]struct {
+		founded, version int
+		run              workload.Run
+		want             bool
+	}{
+		"in a new cluster":  {Version13, Version13, workload.Run{}, true},
+		"a script":          {Version13, Version13, workload.Run{Script: "x"}, false},
+		"its own directory": {Version13, Version13, workload.Run{Workdir: "/x"}, false},
+		"after an upgrade":  {Version12, Version13, workload.Run{}, false},
+		"with code":         {Version12, Version13, workload.Run{Code: "x"}, true},
+		"with a set-up":     {Version12, Version13, workload.Run{Setup: "x"}, true},
+		"before the raise":  {Version12, Version12, workload.Run{Code: "x"}, false},
+	} {
+		s := New()
+		s.Founded, s.Schema = tc.founded, tc.version
+		expect.Equal(t, name, s.keepsFolder(workload.Spec{Run: tc.run}), tc.want)
+	}
+}
+
+func TestAJobWithAFolderRecordsItsNodesAndTheFirstLossOfFiles(t *testing.T) {
+	for name, tc := range map[string]struct {
+		workdir, lost string
+		nodes         []workload.NodeID
+	}{
+		"a folder":  {"", "first", []workload.NodeID{"a"}},
+		"no folder": {"/x", "", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := founded(t)
+			job := c.running(onA, func(s *workload.Spec) { s.Run.Workdir = tc.workdir })
+			c.report(c.event(EventStarted, "a/0", c.rank(job), func(e *WorkloadEvent) { e.Note = "no loss" }))
+			for _, note := range []string{"first", "second"} {
+				e := c.event(EventStarted, "a/0", c.rank(job), causedBy(workload.CauseFilesLost))
+				e.Note = note
+				c.report(e)
+			}
+			c.exits(job, "a/0", 1)
+			expect.Equal(t, "files lost", c.newest(job).FilesLost, tc.lost)
+			expect.Equal(t, "nodes", c.job(job).FolderNodes, tc.nodes)
+		})
+	}
+}
+
+func TestASeedNeedsReportedFilesInAnotherDirectory(t *testing.T) {
+	for name, tc := range map[string]struct {
+		from, path, earlierDir, dir string
+		want                        string
+	}{
+		"an unknown job":    {"2", "p", "", "", "there is no job"},
+		"no path":           {"1", "", "", "", "no checkpoint with a path"},
+		"another directory": {"1", "p", "/a", "/b", ""},
+		"one for each job":  {"1", "p", "/{job}", "/{job}", ""},
+		"the default":       {"1", "p", "", "", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := New()
+			saved := Attempt{Number: 3, Started: 5, Epoch: 7, Devices: onA, Saves: []Save{{Path: tc.path}}}
+			s.putJob(Job{ID: 1, Spec: workload.Spec{Checkpoint: workload.Checkpoint{Dir: tc.earlierDir}}.Default(), Attempts: []Attempt{saved}})
+			seed, origin, err := s.SeedOf(workload.Spec{Checkpoint: workload.Checkpoint{From: tc.from, Dir: tc.dir}})
+			if tc.want != "" {
+				if err == nil || !strings.Contains(err.Text, tc.want) {
+					t.Errorf("got %v, want %q", err, tc.want)
+				}
+				return
+			}
+			expect.Equal(t, "origin", origin, &Attempt{Epoch: 7, Devices: onA, Saves: saved.Saves})
+			next := Job{ID: 2, Seed: seed}
+			expect.Equal(t, "the seed's holder", next.CheckpointPlace(7).Job, 1)
+			expect.Equal(t, "a later checkpoint's holder", next.CheckpointPlace(8).Job, 2)
+		})
 	}
 }

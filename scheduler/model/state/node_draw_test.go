@@ -3,6 +3,7 @@ package state
 import (
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -31,4 +32,26 @@ func TestOnlyARealNodesUnmeteredDrawIsAssumed(t *testing.T) {
 			t.Errorf("simulated %t: got %d of %d W assumed, want assumed %t", sim, assumed, draw, wantAssumed)
 		}
 	}
+}
+
+func TestANodesDrawFollowsWhatItsDeviceMayDo(t *testing.T) {
+	for name, tc := range map[string]struct {
+		edit             func(*Device)
+		assumed, ordered int64
+	}{
+		"parked":              {func(*Device) {}, 10, 100},
+		"training unheard":    {func(d *Device) { d.Use, d.Assigned = useUnknown, useTraining }, 30, 120},
+		"an unconfirmed stop": {func(d *Device) { d.Use, d.Busy = useUnknown, true }, 30, 100},
+		"disobedient":         {func(d *Device) { d.Defies.Cause = workload.ReadOnly }, 30, 100},
+		"offline":             {func(d *Device) { d.Use = useOffline }, 0, 100},
+	} {
+		s, d := New(), Device{Use: useParked, Assigned: useParked, Work: Work{Watts: 100}}
+		d.NodeDraw = workload.NodeDraw{Idle: 10, Busy: 30}
+		tc.edit(&d)
+		_, assumed := s.Rate(s.Policy, &d).NodeObserved(0)
+		expect.Equal(t, name+": assumed", assumed, tc.assumed)
+		expect.Equal(t, name+": ordered", s.OrderedWatts(&d), tc.ordered)
+	}
+	draw, _ := New().Rate(policy(), &Device{}).NodeObserved(50)
+	expect.Equal(t, "a device without a share", draw, 0)
 }

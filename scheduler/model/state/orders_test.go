@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -108,4 +109,16 @@ func TestALateCopyOfThePolicyIsRefused(t *testing.T) {
 	if err := change(3, 4, 4); workload.KindOf(err) != workload.Conflict || s.Revision != 5 || s.Policy.Tenant("a").Guarantee != 5 {
 		t.Errorf("%v, revision %d is in force", err, s.Revision)
 	}
+}
+
+func TestOrdersKeepTheStoredOverrideBelowThem(t *testing.T) {
+	c := newCluster(t)
+	stored := overrides(t, "o=stored")
+	c.do(Command{Policy: &PolicyChanged{Revision: 4, Documents: stored}})
+	expect.Equal(t, "revisions 4 and 5 in force", []bool{c.s.InForce(4), c.s.InForce(5)}, []bool{true, false})
+	for range 2 {
+		c.do(Command{Orders: &OrdersGiven{Orders: []GivenOrder{{Name: "o", Override: &config.Override{Freeze: true}}}}})
+		expect.Equal(t, "the store's copy", asJSON(t, c.s.Stored()), asJSON(t, stored))
+	}
+	c.refuses("after revision 6", Command{Orders: &OrdersGiven{Check: 4, After: new(uint64(2))}})
 }

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -75,5 +76,14 @@ func TestADeltaHoldsOnlyTheChange(t *testing.T) {
 		if _, err := Decode(bad); workload.KindOf(err) != workload.Internal {
 			t.Errorf("%s: got %v, want Internal", name, err)
 		}
+	}
+}
+
+func TestADeltaNeedsItsBasisAndKnownDocuments(t *testing.T) {
+	newCluster(t).refuses("has no documents", Command{Policy: &PolicyChanged{Delta: &config.Delta{}}})
+	data, err := Encode(Command{Policy: &PolicyChanged{Delta: &config.Delta{Put: []config.Document{{Kind: "Future", Name: "x"}}}}})
+	expect.NoError(t, err)
+	if _, err := Decode(data); err == nil {
+		t.Error("got no error, want one for a document without a body")
 	}
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -51,4 +52,20 @@ func TestProposals(t *testing.T) {
 	if len(s.Proposals) != maxProposals || propose("ann", "one more") != workload.Exhausted {
 		t.Errorf("%d wait", len(s.Proposals))
 	}
+}
+
+func TestAnApprovedChangeThatWasNeverStoredCanBeRejectedAfterAMinute(t *testing.T) {
+	c := newCluster(t)
+	for _, digest := range []string{"first", "second"} {
+		c.do(Command{Actor: "ann", Proposed: &ChangeProposed{Digest: digest, Life: oneHour}})
+	}
+	for _, bad := range []ChangeProposed{{Digest: "d"}, {Life: 1}} {
+		c.refuses("a proposal needs", Command{Actor: "ann", Proposed: &bad})
+	}
+	c.do(Command{Actor: "bob", Judged: &ProposalDecided{ID: 2, Approve: true}})
+	c.pass(oneMinute)
+	reject := Command{Actor: "bob", Judged: &ProposalDecided{ID: 2}}
+	c.do(reject)
+	c.refuses("not awaiting approval", reject)
+	expect.Equal(t, "proposals left", len(c.s.Proposals), 1)
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -34,4 +35,44 @@ func TestARemovedTenantsJobsGoOnceTheyHaveStopped(t *testing.T) {
 	if _, kept := c.s.Used[tenant]; kept || len(c.s.Used) != 1 {
 		t.Errorf("got the past use %v, want only blue's", c.s.Used)
 	}
+}
+
+func TestHoldingsAreSortedAndIncludeEndedJobs(t *testing.T) {
+	s := New()
+	want := Holdings{Code: []string{"code"}}
+	for id := workload.JobID(1); id <= 20; id++ {
+		s.putJob(Job{ID: id, Phase: workload.Failed, Spec: workload.Spec{Tenant: "red", Run: workload.Run{Code: "code"}}})
+		want.Jobs = append(want.Jobs, id)
+	}
+	expect.Equal(t, "holdings", s.HoldingsOf("red", nil), want)
+}
+
+func TestARemovalEndsOnlyTheJobsThatNeedTheTenants(t *testing.T) {
+	c := founded(t)
+	red := c.running(onA, ofRed)
+	patient := func(s *workload.Spec) { s.Unmet = workload.UnmetWait }
+	needs := c.submit("j", 1, waitsFor(red, workload.OnSuccess), patient)
+	behind := c.submit("j", 1, waitsFor(needs, workload.OnEnd))
+	over := c.submit("j", 1, waitsFor(red, workload.OnSuccess))
+	c.cancel(over)
+	unrelated := c.submit("j", 1, waitsFor(over, workload.OnSuccess), patient)
+	c.s.Used = map[workload.TenantName]PastUse{"red": {Millis: 1}}
+	c.refuses("not the name of a tenant", Command{TenantRemoved: &TenantRemoved{}})
+	c.do(Command{TenantRemoved: &TenantRemoved{Tenant: "red"}})
+	expect.Equal(t, "past use", len(c.s.Used), 0)
+	c.replans(reporting(c.event(EventFreed, "a/0")))
+	expect.Equal(t, "phases", c.phases(needs, behind, unrelated), "cqn")
+}
+
+func TestAnotherAlternativeOutlastsARemovedTenantsJob(t *testing.T) {
+	c := founded(t)
+	red := c.submit("j", 1, ofRed)
+	c.start(red, "a/0")
+	c.freed("a/0")
+	job := c.submit("j", 1, func(s *workload.Spec) {
+		s.After = []workload.After{{Job: "1", On: workload.OnSuccess}, {Job: "1", On: workload.OnStart, Way: 1}}
+	})
+	c.do(Command{TenantRemoved: &TenantRemoved{Tenant: "red"}})
+	c.freed("a/0")
+	expect.Equal(t, "phase", c.phases(job), "q")
 }

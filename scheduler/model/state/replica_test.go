@@ -45,3 +45,66 @@ func TestAServiceRecordsItsChangesAndItsFirstReadyReplica(t *testing.T) {
 	c.replans(Command{ServiceDeleted: &ServiceDeleted{Service: spec.ID(), Over: service().Applied}})
 	expect.Equal(t, "services", len(c.s.Services), 0)
 }
+
+func readiness(job workload.JobID, ready bool) Command {
+	return Command{Readiness: &ReadinessChanged{Replicas: []ReplicaReadiness{{workload.AttemptID{Job: job, Attempt: 1}, ready, 80}}}}
+}
+
+func TestAReplicaIsListedOnlyWhileItTakesWork(t *testing.T) {
+	c := raisedCluster(t)
+	c.applyChat(chatSpec("v1"))
+	c.do(c.scaling(ServiceScaled{Wanted: 1, Start: 1}))
+	c.run(1, "n1/0")
+	for _, ready := range []bool{false, true, false, true} {
+		c.pass(1000)
+		c.do(readiness(1, ready))
+		expect.Equal(t, "listed", c.s.Endpoints(c.s.Services[chat]) != nil, ready)
+	}
+	expect.Equal(t, "time until it was first ready", c.newest(1).Readiness.Startup, 2000)
+	loan := c.job(1)
+	loan.Spec = loanSpec()
+	expect.Equal(t, "a loan's endpoint", c.s.Endpoint(loan), "")
+	c.steer(JobSteered{Job: 1, Suspend: true})
+	expect.Equal(t, "ready while suspended", c.s.Ready(c.job(1)), false)
+}
+
+func TestOnlyALiveReplicaHasAReadinessAndAStanding(t *testing.T) {
+	c := raisedCluster(t)
+	replica, job := c.readyReplica(), c.running([]workload.DeviceID{"n1/1"})
+	standing := func(id workload.JobID, spare bool) Command {
+		return Command{Readiness: &ReadinessChanged{Standings: []ReplicaStanding{{id, Standing{Spare: spare}}}}}
+	}
+	c.do(standing(replica, true))
+	expect.Equal(t, "spare", c.job(replica).Standing.Spare, true)
+	c.ignores("a job's standing", standing(job, true))
+	c.ignores("a job's readiness", readiness(job, true))
+	c.cancel(replica)
+	c.ignores("a late standing", standing(replica, false))
+	c.ignores("a late readiness", readiness(replica, false))
+	expect.Equal(t, "replicas that drain, beside a forgotten one", len(c.s.Replicas(Service{Replicas: []workload.JobID{replica, 99}})), 1)
+}
+
+func TestTenMinutesOfServiceForgiveAReplicasFailures(t *testing.T) {
+	for name, tc := range map[string]struct {
+		startup, ran workload.Instant
+		want         int
+	}{
+		"steady":      {1, 10 * oneMinute, 1},
+		"too short":   {1, 10*oneMinute - 1, 4},
+		"never ready": {0, 10 * oneMinute, 4},
+	} {
+		j := Job{Failures: 3}
+		New().requeueReplica(&j, Attempt{Phase: workload.Exited, Ran: tc.ran, Readiness: Readiness{Startup: tc.startup}})
+		expect.Equal(t, name, j.Failures, tc.want)
+	}
+}
+
+func TestNeitherAnOutdatedReplicaNorATrialLetsAnUpdateGoOn(t *testing.T) {
+	for name, svc := range map[string]Service{"outdated": {Revision: 2}, "on trial": {Revision: 1, Stable: &Revision{}}} {
+		s := New()
+		svc.Spec, svc.MadeRoom = chatSpec("v1").Default(), true
+		s.putService(svc)
+		s.continueUpdate(svc.Spec.ReplicaSpec(1))
+		expect.Equal(t, name, s.Services[chat].MadeRoom, true)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -139,4 +140,62 @@ func TestAMovedJobForgetsTheNodesThatItLeft(t *testing.T) {
 	if got, want := c.s.Jobs.At(job).SavedOn(), []workload.NodeID{"n2", "n3"}; !slices.Equal(got, want) {
 		t.Errorf("got the nodes %v, want %v", got, want)
 	}
+}
+
+func TestACheckpointNeedsAsManyNodesAsTheLast(t *testing.T) {
+	attempt := func(nodes, saves int) Attempt {
+		return Attempt{Devices: []workload.DeviceID{"a/0", "b/0", "c/0"}[:nodes], Saves: make([]Save, saves)}
+	}
+	declared, partial := attempt(2, 1), attempt(2, 2)
+	declared.Complete, partial.Saves[0].Parts = &Save{}, 3
+	for name, tc := range map[string]struct {
+		first, second Attempt
+		want          int
+	}{
+		"a whole smaller gang":  {attempt(3, 3), attempt(2, 2), 2},
+		"part of a larger gang": {attempt(2, 2), attempt(3, 2), 1},
+		"fewer than before":     {attempt(3, 2), attempt(3, 1), 1},
+		"one node as before":    {attempt(1, 1), attempt(2, 1), 2},
+		"all declared parts":    {attempt(2, 2), declared, 2},
+		"some declared parts":   {attempt(2, 2), partial, 1},
+	} {
+		tc.first.Number, tc.second.Number = 1, 2
+		got, _ := Job{Attempts: []Attempt{tc.first, tc.second}}.CheckpointAttempt()
+		expect.Equal(t, name, got.Number, tc.want)
+	}
+	expect.Equal(t, "one saver is sharded", Job{Attempts: []Attempt{attempt(2, 1)}}.Sharded(), false)
+}
+
+func TestAGangIsToldItsCheckpointAndOneNodeItsMinimum(t *testing.T) {
+	alone := Attempt{Devices: onA, Saves: []Save{{Path: "p"}}}
+	gang := Attempt{Devices: onAB, Saves: []Save{{Path: "p"}, {}}}
+	for name, tc := range map[string]struct {
+		dir           string
+		job           Job
+		resume, saved bool
+	}{
+		"one node":               {"d", Job{Attempts: []Attempt{alone, alone}}, false, true},
+		"no checkpoint yet":      {"d", Job{Attempts: []Attempt{alone}}, false, false},
+		"no files":               {"d", Job{Attempts: []Attempt{{Devices: onA, Saves: []Save{{}}}, alone}}, false, false},
+		"a gang":                 {"d", Job{Attempts: []Attempt{gang, gang}}, true, false},
+		"once a gang":            {"d", Job{Origin: &gang, Attempts: []Attempt{alone, alone}}, true, false},
+		"never a gang":           {"d", Job{Origin: &alone, Attempts: []Attempt{alone, alone}}, false, true},
+		"a seeded first attempt": {"d", Job{Origin: &gang, Attempts: []Attempt{gang}}, false, true},
+		"no directory":           {"", Job{Attempts: []Attempt{gang, gang}}, false, false},
+	} {
+		tc.job.Spec.Checkpoint.Dir = tc.dir
+		expect.Equal(t, name+": resume", tc.job.Resume() != nil, tc.resume)
+		expect.Equal(t, name+": saved", tc.job.Saved() != nil, tc.saved)
+	}
+}
+
+func TestTheOriginIsTheAttemptThatAStartDrops(t *testing.T) {
+	c := founded(t)
+	j := c.job(c.submit("j", 1))
+	for i := range AttemptsKept {
+		j.Attempts = append(j.Attempts, Attempt{Number: i + 1, Phase: workload.Preempted, Devices: onA, Saves: []Save{{}}})
+	}
+	c.s.putJob(j)
+	c.start(j.ID, "a/0")
+	expect.Equal(t, "origin", c.job(j.ID).Origin, &j.Attempts[0])
 }

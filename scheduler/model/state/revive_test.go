@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -57,4 +59,20 @@ func TestRevive(t *testing.T) {
 	if err := invariants(s); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestARestoresFreezeOutlastsTheNextPolicy(t *testing.T) {
+	c := founded(t)
+	job := c.running(onA)
+	c.stop(job)
+	c.submit("j", 1)
+	c.do(Command{Orders: &OrdersGiven{Orders: []GivenOrder{{Name: "o", Override: &config.Override{Reason: "r"}}}}})
+	expect.Equal(t, "jobs of the backup", c.s.Census().Jobs, map[workload.Phase]int{workload.Active: 1, workload.Queued: 1})
+	view := c.s.View()
+	c.s.Revive(c.at, 0)
+	c.applyUnchecked(Command{Policy: &PolicyChanged{Revision: 1, Documents: policy()}})
+	_, frozen := c.s.Policy.Get(config.Key{Kind: config.KindOverride, Name: RestoreFreeze})
+	expect.Equal(t, "frozen", frozen, true)
+	expect.Equal(t, "an earlier stop's reason", c.newest(job).Reason.Code, workload.CodePreempted)
+	expect.Equal(t, "an earlier view's order", view.Orders[0].Basis, 1)
 }

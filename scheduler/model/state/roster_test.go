@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -45,4 +46,19 @@ func TestARosterFollowsItsViews(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestARosterSaysWhetherItsOrderHasChanged(t *testing.T) {
+	c := founded(t)
+	var r Roster
+	expect.Equal(t, "at first", r.Update(New().View()), false)
+	expect.Equal(t, "with new nodes", r.Update(c.s.View()), false)
+	earlier := r
+	c.silence("a")
+	expect.Equal(t, "after a silence", r.Update(c.s.View()), true)
+	expect.Equal(t, "silent", r.Nodes[0].Silent, true)
+	expect.Equal(t, "use", r.Devices[0].Use, useUnknown)
+	expect.Equal(t, "silent in an earlier copy", earlier.Nodes[0].Silent, false)
+	c.register("b", 3)
+	expect.Equal(t, "with a new device", r.Update(c.s.View()), false)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
@@ -194,4 +195,89 @@ func TestGraceFollowsMeasuredSaves(t *testing.T) {
 	if n := len(c.s.Jobs.At(job).SaveMs); n != savesKept {
 		t.Errorf("%d save times are kept", n)
 	}
+}
+
+func saving(job workload.JobID, s Save) Command {
+	return Command{Saved: &CheckpointsSaved{Saves: []JobSave{{Job: job, Attempt: 1, SaveMs: 10, Save: s}}}}
+}
+
+func TestAGangIsReleasedOnceAllPartsAnswerForOneStep(t *testing.T) {
+	c := founded(t)
+	job := c.running(onAB)
+	a := Save{Node: "a", Step: 1, Parts: 2, Held: []int{0}, At: c.at}
+	b := Save{Node: "b", Step: 1, Parts: 2, Held: []int{1}, At: c.at, Answer: true}
+	c.replans(saving(job, b))
+	c.replans(saving(job, a))
+	expect.Equal(t, "saves by rank", c.newest(job).Saves, []Save{a, b})
+	expect.Equal(t, "complete", c.newest(job).Complete, &Save{Node: "a", Step: 1, Parts: 2, At: c.at})
+	a.Step, a.Answer = 2, true
+	c.replans(saving(job, a))
+	b.Step = 2
+	c.replans(saving(job, b), "a", "b")
+	b.Step = 3
+	c.replans(saving(job, b))
+	expect.Equal(t, "still released", c.newest(job).Released, true)
+	c.do(saving(job, a.Undeclared()))
+	c.do(saving(job, b.Undeclared()))
+	expect.Equal(t, "complete once no node declares parts", c.newest(job).Complete, nil)
+}
+
+func TestEachSaveIsTimedOnce(t *testing.T) {
+	c := founded(t)
+	job := c.running(onA)
+	for _, s := range []Save{{}, {}, {Path: "p"}, {Path: "p", Parts: 2, Held: []int{0}}} {
+		s.Node = "a"
+		c.do(saving(job, s))
+	}
+	expect.Equal(t, "times", c.job(job).SaveMs, []int64{10, 10, 10})
+	expect.Equal(t, "the grace of an attempt that recorded none", c.job(job).StopGrace(Attempt{}, time.Hour), workload.DefaultGrace)
+}
+
+func TestAnImpossibleOrLateSaveIsIgnored(t *testing.T) {
+	c := founded(t)
+	job := c.running(onAB)
+	c.exits(job, "b/0", 0)
+	c.ignores("a negative step", saving(job, Save{Node: "a", Step: -1}))
+	c.ignores("a negative size", saving(job, Save{Node: "a", Bytes: -1}))
+	c.ignores("an ended rank's save", saving(job, Save{Node: "b"}))
+	c.stop(job)
+	c.freed("a/0")
+	c.run(job, onAB...)
+	c.ignores("an earlier attempt's save", saving(job, Save{Node: "a"}))
+}
+
+func TestWhatAGangLosesByItsNodesLastWords(t *testing.T) {
+	const start = epochOfTests
+	told := func(step int64, at, lost workload.Instant) *Told {
+		return &Told{Save: &Save{Step: step, At: start + at}, Lost: lost}
+	}
+	partial := &Told{Save: &Save{At: start + 900, Parts: 2, Held: []int{0}}}
+	for name, tc := range map[string]struct {
+		version       int
+		first, second *Told
+		want          int64
+	}{
+		"the larger report":            {Version12, &Told{Lost: 100}, &Told{Lost: 300}, 300},
+		"reports, not the log's clock": {Version12, told(1, 500, 200), told(1, 500, 100), 200},
+		"a node that was ahead":        {Version12, told(1, 500, 100), told(2, 800, 100), 400},
+		"an incomplete checkpoint":     {Version12, partial, nil, 1000},
+		"before version 12":            {Version11, told(1, 500, 100), told(2, 800, 100), 100},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, job := twoNodes(t, tc.version)
+			c.pass(1000)
+			c.requeued(job, tc.second, tc.first)
+			expect.Equal(t, "time of both devices", c.job(job).Lost.DeviceMillis, 2*tc.want)
+			expect.Equal(t, "reports kept", c.newest(job).Unsaved, nil)
+		})
+	}
+}
+
+func TestAnAttemptThatNeverRanLosesNothing(t *testing.T) {
+	c := founded(t)
+	job := c.submit("j", 1)
+	c.start(job, "a/0")
+	c.freed("a/0")
+	c.ended(job, EventStopped, 1, &Told{Lost: 500, Save: &Save{}})
+	expect.Equal(t, "lost", c.job(job).Lost, Lost{})
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -210,5 +211,113 @@ func TestTheLastReplicaStaysListedWhileItsNodeIsSilent(t *testing.T) {
 	c.do(Command{Readiness: &ReadinessChanged{Replicas: []ReplicaReadiness{{workload.AttemptID{Job: id, Attempt: 1}, true, 19002}}}})
 	if got := fmt.Sprint(c.s.Endpoints(c.s.Services[chat])); got != "[:19002]" {
 		t.Errorf("beside its successor: got %s, want [:19002]", got)
+	}
+}
+
+// scaling returns a decision about the service chat as it is now.
+func (c *cluster) scaling(s ServiceScaled) Command {
+	s.Service, s.Over = chat, c.s.Services[chat].Index
+	return Command{Scaled: &s}
+}
+
+func TestAScalingMustBeCurrentAndWithinBounds(t *testing.T) {
+	c := raisedCluster(t)
+	c.refuses("concurrently", c.scaling(ServiceScaled{}))
+	c.applyChat(chatSpec("v1"))
+	for _, bad := range []ServiceScaled{{}, {Wanted: 1, Start: -1}, {Wanted: 1, Start: 2}} {
+		c.refuses("invalid replica counts", c.scaling(bad))
+	}
+	cmd := c.scaling(ServiceScaled{Wanted: 1})
+	c.do(cmd)
+	c.refuses("concurrently", cmd)
+}
+
+func TestAScalingThatChangesNothingIsNotRecorded(t *testing.T) {
+	for name, tc := range map[string]struct {
+		scaled           ServiceScaled
+		changes, started int
+	}{
+		"nothing":       {ServiceScaled{Wanted: 1}, 0, 0},
+		"a reason":      {ServiceScaled{Wanted: 1, Reason: workload.Why(workload.CodeNew)}, 1, 0},
+		"another count": {ServiceScaled{Wanted: 2}, 1, 0},
+		"a canary":      {ServiceScaled{Wanted: 1, Canary: true}, 1, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := raisedCluster(t)
+			c.readyReplica()
+			c.applyChat(chatSpec("v2"))
+			c.do(c.scaling(tc.scaled))
+			changes := c.s.Services[chat].Changes[1:]
+			expect.Equal(t, "changes", len(changes), tc.changes)
+			for _, change := range changes {
+				expect.Equal(t, "started", change.Started, tc.started)
+			}
+		})
+	}
+}
+
+func TestANewBidReachesEveryReplicaThatHasNotEnded(t *testing.T) {
+	c := raisedCluster(t)
+	c.readyReplica()
+	c.do(c.scaling(ServiceScaled{Wanted: 3, Start: 2}))
+	c.run(2, "n1/1")
+	c.cancel(2)
+	c.do(Command{Plan: &Plan{Waits: []Wait{{Job: 3, Reason: workload.Why(workload.CodePrice)}}}})
+	next := chatSpec("v2")
+	c.applyChat(next)
+	expect.Equal(t, "reason at the same bid", c.job(3).Reason.Code, workload.CodePrice)
+	next.Job.Value.Bid = 5e6
+	c.applyChat(next)
+	expect.Equal(t, "a queued replica's reason", c.job(3).Reason.Code, workload.CodeNew)
+	expect.Equal(t, "a running replica's reason", c.job(1).Reason.Code, workload.CodeJob)
+	waiter := c.submit("j", 1, waitsFor(3, workload.OnEnd))
+	c.do(c.scaling(ServiceScaled{Wanted: 2, Start: 1, Stop: []workload.JobID{2, 3}}))
+	for job, want := range map[workload.JobID]workload.Rate{1: 5e6, 2: 0, 5: 5e6} {
+		expect.Equal(t, "bid of job "+job.String(), c.job(job).Spec.Value.Bid, want)
+	}
+	expect.Equal(t, "a job behind a stopped replica", c.phases(waiter), "q")
+}
+
+func TestAnotherPersonsRevisionAdoptsNoReplica(t *testing.T) {
+	c := raisedCluster(t)
+	job := c.readyReplica()
+	c.applyChat(chatSpec("v2"))
+	c.do(Command{Actor: "bob", Service: &ServiceApplied{Spec: chatSpec("v1"), Over: c.s.Index}})
+	expect.Equal(t, "revision", c.job(job).Spec.Replica.Revision, 1)
+}
+
+func TestAServiceAtALimitCanStillBeChanged(t *testing.T) {
+	c := raisedCluster(t)
+	spec := chatSpec("v1")
+	c.applyChat(spec)
+	c.do(Command{Service: &ServiceApplied{Spec: spec, Over: c.s.Index, Limits: &ServiceLimits{Replicas: 1}}})
+	c.refuses("would exceed", Command{Service: &ServiceApplied{Spec: spec, Over: c.s.Index, YAML: "# a new comment", MaxDocuments: 1}})
+	for i := range ServicesKept - 1 {
+		c.s.Services[workload.ServiceID(fmt.Sprint(i))] = Service{}
+	}
+	c.applyChat(spec)
+	spec.Job.Name = "other"
+	c.refuses("cluster has reached the limit", Command{Service: &ServiceApplied{Spec: spec}})
+}
+
+func TestWhenAnUpdateHasARevisionToFallBackOn(t *testing.T) {
+	served, silent := chatSpec("v1"), chatSpec("v1")
+	silent.Serve = nil
+	for name, tc := range map[string]struct {
+		version int
+		svc     Service
+		next    workload.ServiceSpec
+		want    bool
+	}{
+		"a trial under way":  {Version13, Service{Stable: &Revision{Spec: served}}, chatSpec("v2"), true},
+		"before version 13":  {Version12, Service{Stable: &Revision{Spec: served}}, chatSpec("v2"), false},
+		"no longer serving":  {Version13, Service{Stable: &Revision{Spec: served}}, silent, false},
+		"not serving before": {Version13, Service{Stable: &Revision{Spec: silent}}, served, false},
+		"never ready":        {Version13, Service{Spec: served, Replicas: []workload.JobID{1}}, chatSpec("v2"), false},
+	} {
+		s := New()
+		s.Schema = tc.version
+		s.putJob(Job{ID: 1, Attempts: []Attempt{{}}})
+		expect.Equal(t, name, s.stableBefore(tc.svc, tc.next) != nil, tc.want)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -101,4 +102,18 @@ func TestPastUseHalvesEveryWeek(t *testing.T) {
 			t.Errorf("after %d days: got %d, want %d", days, got, want)
 		}
 	}
+}
+
+func TestWithoutTenantLimitsTheOldestEndedJobsGo(t *testing.T) {
+	c := founded(t)
+	c.s.Policy = config.NewSet(config.Document{Kind: config.KindCluster, Name: "default", Cluster: &config.Cluster{KeepJobs: 10}})
+	c.cancel(c.submit("j", 1, ofRed))
+	for range 10 {
+		c.cancel(c.submit("j", 1))
+	}
+	expect.Equal(t, "kept with a tenth to spare", len(c.s.Finished), 11)
+	c.applyChat(chatSpec("v1"))
+	c.do(c.scaling(ServiceScaled{Wanted: 1, Start: 1}))
+	c.do(c.scaling(ServiceScaled{Wanted: 1, Stop: []workload.JobID{12}}))
+	expect.Equal(t, "the oldest after a replica's end", c.s.Finished[0], 3)
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -103,4 +104,33 @@ func TestKeyOfAScriptEndsWithIt(t *testing.T) {
 	if c.s.Jobs.At(job).Key != "" {
 		t.Error("it is kept")
 	}
+}
+
+func TestContradictorySteeringIsRefused(t *testing.T) {
+	c := founded(t)
+	job := c.running(onA)
+	for _, s := range []JobSteered{
+		{}, {Suspend: true, Resume: true}, {Suspend: true, Hold: true},
+		{Suspend: true, Release: true}, {Resume: true, Requeue: true}, {Requeue: true, Release: true},
+	} {
+		s.Job = job
+		c.refuses("specify one of", Command{Steer: &s})
+	}
+}
+
+func TestWhoMayLiftAHold(t *testing.T) {
+	c := founded(t)
+	job := c.running(onA)
+	for _, s := range []JobSteered{{Hold: true, ForOwner: true}, {Release: true}} {
+		s.Job, s.Rank = job, RankOperator
+		c.do(Command{Steer: &s})
+		expect.Equal(t, "rank once "+s.Action(), c.job(job).HoldRank, RankOwner)
+	}
+	c.do(Command{Steer: &JobSteered{Job: job, Hold: true, Rank: RankOperator}})
+	c.do(Command{Steer: &JobSteered{Job: job, Requeue: true, Ended: true}})
+	c.refuses("is not running", Command{Steer: &JobSteered{Job: job, Suspend: true}})
+	c.freed("a/0")
+	c.do(Command{Steer: &JobSteered{Job: job, Hold: true}})
+	c.expect(job, workload.Held, workload.Preempted)
+	expect.Equal(t, "a pause, which only scripts get", c.job(job).NotBefore, 0)
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -106,5 +107,84 @@ func TestAFailureThatWouldRepeatEndsTheJob(t *testing.T) {
 		if j := c.s.Jobs.At(job); j.Phase != workload.Failed || len(j.Attempts) != tt.attempts {
 			t.Errorf("%s: got %s after %d attempts, want a failure after %d", tt.name, j.Phase, len(j.Attempts), tt.attempts)
 		}
+	}
+}
+
+func TestHowTheEndsOfNodesAddUp(t *testing.T) {
+	order := ending{lost: true, cause: causeOrder}
+	for name, tc := range map[string]struct {
+		ends []ending
+		want StopOutcome
+	}{
+		"its own exit":                {[]ending{{cause: causeSelf, told: &Told{}}}, StopOutcome{}},
+		"a failed start, then a stop": {[]ending{{noProgram: true}, order}, StopOutcome{Stopped: true, Unfinished: true, NoProgram: true}},
+	} {
+		var got StopOutcome
+		for _, e := range tc.ends {
+			got.add(e)
+		}
+		expect.Equal(t, name, got, tc.want)
+	}
+}
+
+func TestWhenAStoppedAttemptCountsAsFinished(t *testing.T) {
+	requeued, reported := workload.Why(workload.CodeRequeued), StopOutcome{Stopped: true, Finished: true}
+	for name, tc := range map[string]struct {
+		script  string
+		attempt Attempt
+		want    bool
+	}{
+		"not stopped":           {"", Attempt{Started: 1}, false},
+		"never started":         {"", Attempt{Preempted: true}, false},
+		"with a successor":      {"", Attempt{Started: 1, Preempted: true, Course: Course{Successor: 2}}, false},
+		"requeued":              {"", Attempt{Started: 1, Preempted: true, Reason: requeued}, false},
+		"a script":              {"x", Attempt{Started: 1, Preempted: true}, false},
+		"a script that says so": {"x", Attempt{Started: 1, Outcome: reported}, true},
+		"a requeued script":     {"x", Attempt{Started: 1, Outcome: reported, Reason: requeued}, false},
+	} {
+		s := State{Schema: Version12}
+		expect.Equal(t, name, s.finishedAnyway(Job{Spec: workload.Spec{Run: workload.Run{Script: tc.script}}}, tc.attempt), tc.want)
+	}
+}
+
+func TestAStopThatComesTooLateIsNoPreemption(t *testing.T) {
+	c := founded(t)
+	job := c.running(onA)
+	c.stop(job)
+	c.exits(job, "a/0", 0)
+	c.expect(job, workload.Succeeded, workload.Exited)
+	expect.Equal(t, "preempted", c.newest(job).Preempted, false)
+}
+
+func TestOnlyARunningAttemptWithALimitStalls(t *testing.T) {
+	c := founded(t)
+	job := c.running(onA)
+	stalled := Command{Steer: &JobSteered{Job: job, Stalled: 1}}
+	c.ignores("no limit", stalled)
+	c.ignores("no idle limit", Command{Steer: &JobSteered{Job: job, Idle: &Idleness{Attempt: 1, Until: 1}}})
+	c.do(c.changeOf(job, func(s *workload.Spec) { s.Limits.Stall = time.Hour }))
+	c.ignores("another attempt", Command{Steer: &JobSteered{Job: job, Stalled: 2}})
+	c.steer(JobSteered{Job: job, Suspend: true})
+	c.ignores("a suspension", stalled)
+	c.stop(job)
+	c.ignores("a stop", stalled)
+}
+
+func TestAFailureRepeatsOnlyWithTheSameCause(t *testing.T) {
+	s := founded(t).s
+	failed := func(code workload.Code, exit int) Attempt { return Attempt{Reason: workload.Why(code), Code: exit} }
+	cannotRun, killed := failed(workload.CodeExit, 126), failed(workload.CodeOOM, 137)
+	for name, tc := range map[string]struct {
+		run          workload.Run
+		before, last Attempt
+		want         bool
+	}{
+		"twice":                {workload.Run{}, cannotRun, cannotRun, true},
+		"a script":             {workload.Run{Script: "x"}, cannotRun, cannotRun, false},
+		"another code":         {workload.Run{}, failed(workload.CodeExit, 1), cannotRun, false},
+		"another reason":       {workload.Run{}, failed(workload.CodeExit, 137), killed, false},
+		"its own memory limit": {workload.Run{Memory: workload.HostShare{Amount: 1}}, cannotRun, killed, true},
+	} {
+		expect.Equal(t, name, s.wouldRepeat(Job{Spec: workload.Spec{Run: tc.run}, Attempts: []Attempt{tc.before, tc.last}}, tc.last), tc.want)
 	}
 }

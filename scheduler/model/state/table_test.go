@@ -3,10 +3,13 @@ package state
 import (
 	"encoding/json"
 	"maps"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -64,4 +67,33 @@ func TestTableIsAMap(t *testing.T) {
 	for range none.All() {
 		t.Error("a nil table has entries")
 	}
+}
+
+func TestANilTableReadsAsEmpty(t *testing.T) {
+	var none *Table[string, int]
+	expect.Equal(t, "length", none.Len(), 0)
+	expect.Equal(t, "keys", slices.Collect(none.Keys()), nil)
+	expect.Equal(t, "entries", len(maps.Collect(none.Refs())), 0)
+}
+
+func TestATableReadsAndWritesTheJSONOfAMap(t *testing.T) {
+	var table Table[string, int]
+	table.Put("old", 1)
+	expect.NoError(t, json.Unmarshal([]byte(`{"a":2}`), &table))
+	expect.Equal(t, "JSON", asJSON(t, &table), `{"a":2}`)
+}
+
+func TestALoopOverATableCanEndEarly(t *testing.T) {
+	s := founded(t).s
+	var none *Table[workload.NodeID, Node]
+	calls := 0
+	stop := func() bool {
+		calls++
+		return false
+	}
+	s.Nodes.Keys()(func(workload.NodeID) bool { return stop() })
+	s.Nodes.Since(none)(func(_, _ *Node) bool { return stop() })
+	none.Since(s.Nodes)(func(_, _ *Node) bool { return stop() })
+	s.DeviceScopes()(func(config.Scope) bool { return stop() })
+	expect.Equal(t, "calls in four loops", calls, 4)
 }

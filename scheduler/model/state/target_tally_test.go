@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 )
 
 func TestNewSortsOfTargetWaitForTheRaise(t *testing.T) {
@@ -23,4 +24,10 @@ func TestNewSortsOfTargetWaitForTheRaise(t *testing.T) {
 			t.Errorf("%s: got version %d, want %d", keys, got, want)
 		}
 	}
+}
+
+func TestMissesAddUpByLimitWithTheLongestFirst(t *testing.T) {
+	old := []TargetMiss{{Limit: "cap", Millis: 5}, {Limit: "ban", Millis: 3}}
+	expect.Equal(t, "overtaken", AddMiss(old, TargetMiss{Limit: "ban", Millis: 4}), []TargetMiss{{Limit: "ban", Millis: 7}, {Limit: "cap", Millis: 5}})
+	expect.Equal(t, "longer", AddMiss(old, TargetMiss{Limit: "cap", Millis: 1}), []TargetMiss{{Limit: "cap", Millis: 6}, {Limit: "ban", Millis: 3}})
 }
