@@ -15,11 +15,7 @@ type cycle struct {
 }
 
 func cycleOf(site *config.Site) cycle {
-	c := cycle{zone: site.Location()}
-	if site != nil {
-		c.day = site.BillingDay
-	}
-	return c
+	return cycle{zone: site.Location(), day: site.BillingDay}
 }
 
 // Months yields the site's billing months that a span touches.
