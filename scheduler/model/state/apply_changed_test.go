@@ -57,7 +57,8 @@ func TestAnImpossibleDependencyEndsTheJobsBehindItToo(t *testing.T) {
 			last := c.submit("j", 1, waitsFor(job, workload.OnSuccess))
 			c.cancel(cancelled)
 			around(c, job, c.changeOf(job, waitsFor(cancelled, workload.OnSuccess)))
-			expect.Equal(t, "reason", c.job(last).Reason, workload.Why(workload.CodeWaitsOn, workload.FigJobName.Of("2"), workload.FigEnded.Of("cancelled")))
+			want := workload.Why(workload.CodeWaitsOn, workload.FigJobName.Of("2"), workload.FigEnded.Of("cancelled"))
+			expect.Equal(t, "reason", c.job(last).Reason, want)
 		})
 	}
 }
@@ -83,4 +84,13 @@ func TestAGroupsNewLimitReachesItsUnfinishedJobs(t *testing.T) {
 	expect.Equal(t, "without a limit", c.phases(2, 3, 4, 5), "qqqw")
 	expect.Equal(t, "a queued job keeps its waiting time", c.job(4).Queued, c.at-1)
 	expect.Equal(t, "the group is stored", c.s.Groups.Has(1), false)
+}
+
+func TestAJobThatLosesItsDependencyWaitsOnlyForItsGroup(t *testing.T) {
+	c := founded(t)
+	first := c.submit("j", 1, inGroup("", 1))
+	second := c.submit("j", 1, inGroup("1", 1), waitsFor(first, workload.OnEnd))
+	c.do(c.changeOf(second, func(s *workload.Spec) { s.After = nil }))
+	expect.Equal(t, "phases", c.phases(first, second), "qg")
+	expect.Equal(t, "jobs that wait on others", c.s.Waiting, nil)
 }

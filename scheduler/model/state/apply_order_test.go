@@ -115,7 +115,8 @@ func TestADelayedJobSaysWhenItMayStart(t *testing.T) {
 	job := c.submit("j", 1, func(s *workload.Spec) {
 		s.After = []workload.After{{Job: "1", On: workload.OnStart, Delay: time.Minute}}
 	})
-	expect.Equal(t, "reason", c.job(job).Reason, workload.Why(workload.CodeWaitsOn, workload.FigJobName.Of("1"), workload.FigFrom.Of(c.at+oneMinute)))
+	want := workload.Why(workload.CodeWaitsOn, workload.FigJobName.Of("1"), workload.FigFrom.Of(c.at+oneMinute))
+	expect.Equal(t, "reason", c.job(job).Reason, want)
 }
 
 func TestJobsThatWaitOnOneJobAreSettledByTheirOwnConditions(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -47,4 +48,13 @@ func TestAnArrayIsItsJobs(t *testing.T) {
 	if r := whole.try(submit); r.Err() == nil || whole.s.NextJob != next {
 		t.Errorf("an array that never fits: %+v", r)
 	}
+}
+
+func TestAGroupGoesByAgeBeforeVersion11(t *testing.T) {
+	c := upgraded(t, Version10)
+	c.submit("j", 1, inGroup("", 1))
+	c.submit("j", 1, inGroup("1", 1))
+	c.submit("j", 1, inGroup("1", 1), func(s *workload.Spec) { s.Value.Bid = 5e6 })
+	c.cancel(1)
+	expect.Equal(t, "phases", c.phases(2, 3), "qg")
 }

@@ -30,3 +30,14 @@ func TestAMissingCheckpointHoldsItsJobAndNamesTheWorkAtStake(t *testing.T) {
 	fail(workload.CauseCheckpointCopy)
 	expect.Equal(t, "given up after a failed copy", c.job(job).Gone, nil)
 }
+
+func TestAMissingSeedIsNoLostWorkOfTheNewJob(t *testing.T) {
+	c := founded(t)
+	earlier := c.running(onA)
+	c.pass(oneMinute)
+	c.do(saving(earlier, Save{Node: "a", Path: "p", At: c.at}))
+	c.exits(earlier, "a/0", 0)
+	job := c.running(onA, func(s *workload.Spec) { s.Checkpoint.Dir, s.Checkpoint.From = "ckpt/{job}", earlier.String() })
+	c.report(c.event(EventStartFailed, "a/0", c.rank(job), causedBy(workload.CauseCheckpointMissing)))
+	expect.Equal(t, "work", c.job(job).Reason.Figures[3:], []workload.Figure{workload.FigWorkLostWithIt.Of(0)})
+}

@@ -63,3 +63,14 @@ func TestTheOldestFreeDocumentsGoUntilATenthIsFree(t *testing.T) {
 	s.countDocuments("", 1, 6500)
 	expect.Equal(t, "jobs", s.JobIDs(), []workload.JobID{1, 2, 3, 4, 7, 8})
 }
+
+func TestTasksThatChangeAlikeShareTheirNewDocument(t *testing.T) {
+	c := founded(t)
+	c.do(arrayCommand(plainSpec(), 2))
+	for _, id := range c.s.JobIDs() {
+		spec := c.job(id).WholeSpec()
+		spec.Run.Workdir = "/new"
+		c.do(Command{Changed: &JobChanged{Job: id, Spec: spec, MaxDocuments: 1e6}})
+	}
+	expect.Equal(t, "the entry of the second task's document", c.job(2).Document.Index, c.s.Index-1)
+}

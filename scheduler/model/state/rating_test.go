@@ -105,7 +105,7 @@ func TestAnUnmeasuredDrawIsEstimatedFromTheHashrate(t *testing.T) {
 		"an ASIC without a rate": {asic, &Hashing{Lost: true}, 150, true},
 		"parked":                 {func(*Device) {}, &Hashing{}, 20, true},
 		"parked, but hashing":    {func(*Device) {}, &Hashing{Hashrate: 1}, 200, true},
-		"a known defiance":       {func(d *Device) { d.Defies = workload.Defiance{Cause: workload.ReadOnly, Watts: 90} }, &Hashing{Hashrate: 1}, 90, true},
+		"a known defiance":       {func(d *Device) { d.Defies.Cause, d.Defies.Watts = workload.ReadOnly, 90 }, &Hashing{Hashrate: 1}, 90, true},
 		"an unconfirmed stop":    {func(d *Device) { d.Use, d.Busy = useUnknown, true }, nil, 200, true},
 		"without a profile":      {func(d *Device) { d.Model = "x" }, nil, workload.GPU.RestWatts(), true},
 		"simulated":              {func(d *Device) { d.Sim, d.Draw = true, 99 }, nil, 20, false},

@@ -28,6 +28,8 @@ func TestNewSortsOfTargetWaitForTheRaise(t *testing.T) {
 
 func TestMissesAddUpByLimitWithTheLongestFirst(t *testing.T) {
 	old := []TargetMiss{{Limit: "cap", Millis: 5}, {Limit: "ban", Millis: 3}}
-	expect.Equal(t, "overtaken", AddMiss(old, TargetMiss{Limit: "ban", Millis: 4}), []TargetMiss{{Limit: "ban", Millis: 7}, {Limit: "cap", Millis: 5}})
-	expect.Equal(t, "longer", AddMiss(old, TargetMiss{Limit: "cap", Millis: 1}), []TargetMiss{{Limit: "cap", Millis: 6}, {Limit: "ban", Millis: 3}})
+	got := AddMiss(old, TargetMiss{Limit: "ban", Millis: 4})
+	expect.Equal(t, "overtaken", got, []TargetMiss{{Limit: "ban", Millis: 7}, {Limit: "cap", Millis: 5}})
+	got = AddMiss(old, TargetMiss{Limit: "cap", Millis: 1})
+	expect.Equal(t, "longer", got, []TargetMiss{{Limit: "cap", Millis: 6}, {Limit: "ban", Millis: 3}})
 }

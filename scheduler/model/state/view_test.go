@@ -3,6 +3,7 @@ package state
 import (
 	"testing"
 
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -34,4 +35,14 @@ func TestCopiesOfAStateEndTheirOwnJobs(t *testing.T) {
 			expect.Equal(t, "the copy's", other.Finished[3:], []workload.JobID{others})
 		})
 	}
+}
+
+func TestATenantRemovedInAnEarlierMonthPaysOnlyForThisOne(t *testing.T) {
+	const february = 31 * 24 * oneHour
+	s := New()
+	s.Removed = map[workload.TenantName]Removal{"red": {}}
+	s.Policy = policyOfTexts(t, `{kind: Tenant, name: red, budget: 9 USD/month}`)
+	paid := []ledger.Line{{Use: workload.Training, Tenant: "red", Booked: ledger.Booked{Revenue: 5}}}
+	s.Book = &ledger.Book{At: february + oneHour, Hours: []ledger.Hour{{At: february - oneHour, Lines: paid}, {At: february, Lines: paid}}}
+	expect.Equal(t, "spent", s.View().Book.Spent["red"], 5)
 }
