@@ -248,8 +248,8 @@ func (s *State) followDependencies(id workload.JobID, v dependencyResult) {
 }
 
 // settleDependents re-evaluates every waiting job. A job usually waits for an older one, so one
-// ascending pass propagates every end. A changed job may wait for a newer one, so in that case passes
-// repeat until no more jobs end.
+// ascending pass propagates every end. If a job may wait for a newer one, passes repeat until no more
+// jobs end.
 func (s *State) settleDependents() {
 	groups := groupMemo{}
 	for again := true; again; {
@@ -278,8 +278,15 @@ func (s *State) settleDependents() {
 			}
 		}
 		s.Waiting = still
-		again = ended && slices.ContainsFunc(still, func(id workload.JobID) bool { return s.Jobs.At(id).Changes > 0 })
+		again = ended && slices.ContainsFunc(still, s.mayWaitForNewer)
 	}
+}
+
+// mayWaitForNewer reports whether a job was changed, or waits for a group, which newer jobs can join.
+func (s *State) mayWaitForNewer(id workload.JobID) bool {
+	j := s.Jobs.Ref(id)
+	onGroup := func(a workload.After) bool { return a.Whole }
+	return j.Changes > 0 || (s.Has(FeatureLateMembers) && slices.ContainsFunc(j.Spec.After, onGroup))
 }
 
 // Group limits how many of its jobs run at once. Going lists, in ascending order, at most Parallel jobs

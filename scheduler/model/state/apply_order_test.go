@@ -138,3 +138,14 @@ func TestAnIndexIsADependencyFromVersion11(t *testing.T) {
 		expect.Equal(t, "the command's list", given[0].Job, "1_0")
 	}
 }
+
+func TestAJobSeesTheEndOfAGroupsYoungerMemberFromVersion13(t *testing.T) {
+	for version, want := range map[int]string{Version12: "w", Version13: "q"} {
+		c := upgraded(t, version)
+		first := c.submit("j", 1, inGroup("", 0))
+		waiter := c.submit("j", 1, func(s *workload.Spec) { s.After = []workload.After{{Job: "1", On: workload.OnEnd, Whole: true}} })
+		c.submit("j", 1, inGroup("1", 0), waitsFor(first, workload.OnSuccess))
+		c.cancel(first)
+		expect.Equal(t, fmt.Sprint("phase in version ", version), c.phases(waiter), want)
+	}
+}

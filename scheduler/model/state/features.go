@@ -98,6 +98,7 @@ const (
 	FeatureJobFiles          Feature = Version13 // A job keeps its folder, has a set-up command, and may begin with another's checkpoint.
 	FeatureOpenGuests        Feature = Version13 // A loan is bound to nodes and adopts work, and replicas outlast the leader.
 	FeatureLeasedLoss        Feature = Version13 // A job loses no work after its lease has ended.
+	FeatureLateMembers       Feature = Version13 // A job that waits for a group sees the end of a newer member at once.
 	FeatureEmbeddedMembers   Feature = Version13 // Several servers each embed a member of etcd.
 	FeatureNodeIdentity      Feature = Version13 // The log holds each node's machine, its clones and its agent's version.
 )
