@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -419,4 +420,84 @@ func TestEnergyIsTheIntegralOfThePrice(t *testing.T) {
 			t.Fatalf("energy %v, the integral is %v", got, want)
 		}
 	})
+}
+
+func TestACopyKeepsItsPastWhenTheBookIsCorrected(t *testing.T) {
+	b := pricedBook()
+	b.Set("n/0", unseenUse)
+	b.Set("n/1", kilowattJob)
+	b.Advance(noon + 9*halfHour)
+	b.Set("n/0", kilowattJob)
+	bill := func(amount workload.Money) {
+		b.Restate("s", Statement{From: noon, Until: noon + oneHour, Bills: Bills{{Peaked, noon, noon + oneHour, amount}}}, b.At, false)
+	}
+	bill(1)
+	b.Set("n/1", unseenUse)
+	c := b.Clone()
+	want := encode(c)
+	bill(2)
+	b.Recover("n/0", noon+oneHour, noon+3*halfHour, kilowattJob)
+	b.Advance(noon + 5*oneHour)
+	expect.Equal(t, "the copy", encode(c), want)
+}
+
+func TestABookAndItsCopyRecordTheirOwnPricesAndLoads(t *testing.T) {
+	b := New(noon)
+	b.StartLoad("s", oneHour, nil)
+	pass := func(b *Book, figure int64) {
+		b.SetEnergy("s", []Step{{MicroPerKWh: figure}})
+		b.Set("n/0", mining(figure, 0))
+		b.Advance(b.At + oneHour)
+	}
+	for figure := range int64(3) { // Three leave room in a list that doubles.
+		pass(b, figure+1)
+	}
+	c, load := b.Clone(), b.Loads["s"]
+	pass(b, 7)
+	want := encode(b)
+	pass(c, 8)
+	load.ClosedAt(b.At)
+	expect.Equal(t, "the book", encode(b), want)
+}
+
+func TestAnHourBefore1970BeginsBeforeItsInstants(t *testing.T) {
+	expect.Equal(t, "hour", hourOf(-1), -oneHour)
+}
+
+func TestABookBeginsWithItsPresentPriceAndNeverEarlier(t *testing.T) {
+	b, now := New(0), Step{MicroPerKWh: 1}
+	b.SetEnergy("s", []Step{now, {At: 5, MicroPerKWh: 2}})
+	b.Begin(noon)
+	b.Begin(noon - 1)
+	expect.Equal(t, "time", b.At, noon)
+	expect.Equal(t, "prices", b.Energy["s"], Energy{Now: now})
+}
+
+func TestAUseWithoutTimeLeavesNoLine(t *testing.T) {
+	b := pricedBook()
+	b.Advance(noon + 1)
+	b.Set("n/0", kilowattJob)
+	b.Set("n/0", kilowattMiner)
+	b.SetOffer("s", []OfferStep{{Baseline: 5000}})
+	expect.Equal(t, "lines", b.HoursSince(0)[0].Lines, nil)
+	b.Advance(noon + oneHour)
+	expect.Equal(t, "lines beside an offer without pay", len(b.Hours[0].Lines), 1)
+}
+
+func TestWhatSplitsAnInterval(t *testing.T) {
+	for _, do := range []Doing{
+		{Site: "s"}, {Use: workload.Use{Job: 1}}, {Watts: 1}, {Hash: 1}, {Coin: "c"}, {Rate: 1}, {Tenant: "red"},
+		{Reason: workload.Why(workload.CodeJob)}, {Sim: true}, {Estimated: true}, {Assumed: 1}, {Defies: true},
+	} {
+		b := New(noon)
+		b.Set("n/0", Doing{})
+		b.Advance(noon + 1)
+		b.Set("n/0", do)
+		b.Advance(noon + 2)
+		do.Plan = 7 // A later plan with the same order splits nothing.
+		b.Set("n/0", do)
+		got := b.History("n/0", noon+1)[0]
+		expect.Equal(t, fmt.Sprintf("%+v: span", do), [2]workload.Instant{got.From, got.To}, [2]workload.Instant{noon + 1, 0})
+		expect.Equal(t, "plan", got.Plan, 7)
+	}
 }

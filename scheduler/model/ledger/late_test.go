@@ -5,6 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -133,4 +134,30 @@ func TestWorkCountsFromTheNextHourOn(t *testing.T) {
 	if b.Totals().UnpricedMining != 3*workload.HourMillis/2 {
 		t.Errorf("%+v", b.Totals())
 	}
+}
+
+func TestLatePricesReachOnlyTheirOwnPastHours(t *testing.T) {
+	b, other := unpricedBook(), atSite("t", kilowattMiner)
+	other.Coin, b.Worked = "d", noon+oneHour
+	b.Set("n/0", kilowattMiner)
+	b.Set("n/1", atSite("t", kilowattMiner))
+	b.Set("n/2", other)
+	const second, third = noon + oneHour, noon + 2*oneHour
+	b.Advance(third + halfHour)
+	b.Set("n/0", unseenUse)
+	expect.Equal(t, "work before it was counted", b.Hours[0].Lines[0].UnpricedWork, Work{})
+	expect.Equal(t, "unpriced", b.Unpriced(second), []SiteHour{{"s", second}, {"t", second}})
+	expect.Equal(t, "unearned", b.Unearned(0), []CoinHour{{"c", second}, {"d", second}})
+	expect.Equal(t, "unearned since", b.Unearned(third), nil)
+	for _, at := range []workload.Instant{second - 1, second + 1, third} {
+		b.PriceLate("s", at, 1)
+		b.EarnLate("c", at, workload.Hashprice{MicroPerHour: 10})
+	}
+	for _, price := range []int64{100, 999} { // The first price stays.
+		b.PriceLate("s", second, price)
+		b.EarnLate("c", second, workload.Hashprice{MicroPerHour: price})
+	}
+	expect.Equal(t, "one kWh", b.Totals().Energy, 100)
+	expect.Equal(t, "two miners", b.Totals().Revenue, 200)
+	expect.Equal(t, "means", b.Hours[1].Means, []Mean{{Coin: "c", Micro: 100}, {Site: "s", Micro: 100}})
 }

@@ -5,6 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -71,4 +72,12 @@ func TestTheLastStatementCounts(t *testing.T) {
 			t.Errorf("got %d, want %d", got, want)
 		}
 	})
+}
+
+func TestAProfileDropsTheStepsThatEndedBeforeAnInstant(t *testing.T) {
+	l := Load{Until: 30, Steps: []LoadStep{{0, 1000}, {10, 2000}, {20, 3000}}}
+	expect.Equal(t, "extended", l.Extended(20, workload.Window{From: 30, Until: 40}, 4).Steps, []LoadStep{{20, 3000}, {30, 4000}})
+	l.Trim(10)
+	l.Trim(5)
+	expect.Equal(t, "trimmed", l, Load{Until: 30, Trimmed: 10, Steps: []LoadStep{{10, 2000}, {20, 3000}}})
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -71,4 +72,22 @@ func TestAnOfferThatChangesPaysEachPartAtItsPrice(t *testing.T) {
 	if got := undrawn(b); got[0] != 50_000+100_000 {
 		t.Errorf("%v", got)
 	}
+}
+
+func TestAnOfferFollowsItsBaselineInABookFromBeforeOffers(t *testing.T) {
+	b := New(noon)
+	b.Set("n/0", mining(1000, 0))
+	b.Drawing = nil
+	b.SetOffer("s", []OfferStep{{MicroPerKWh: 100, Baseline: 2000}, {At: noon + oneHour, MicroPerKWh: 100, Baseline: 3000}})
+	b.Advance(noon + 2*oneHour)
+	expect.Equal(t, "pay for 1 and 2 kWh", b.Totals().Revenue, 300)
+}
+
+func TestOneSimulatedDeviceMakesItsSitesPaySimulated(t *testing.T) {
+	b := New(noon)
+	b.Set("n/0", Doing{Site: "real"})
+	b.Set("n/1", Doing{Site: "mixed"})
+	b.Set("n/2", Doing{Site: "mixed", Sim: true})
+	expect.Equal(t, "real", b.simulated("real"), false)
+	expect.Equal(t, "mixed", b.simulated("mixed"), true)
 }

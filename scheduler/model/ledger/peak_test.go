@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -110,4 +111,30 @@ func TestAPromiseEarns(t *testing.T) {
 	if got := b.Totals(); got.Revenue != 135_000 || got.DeviceMillis != 0 {
 		t.Errorf("earned %+v", got)
 	}
+}
+
+func TestNewPeakTermsBookWhatTheOldOnesOwe(t *testing.T) {
+	old := PeakTerms{From: noon, Until: noon + 10*oneHour, Span: oneHour, Fixed: 1000, Ratchet: workload.One}
+	for _, span := range []int64{oneHour, halfHour} {
+		b := New(noon)
+		b.Peaks = map[workload.SiteName]Peak{"s": {PeakTerms: old, SpanAt: noon, BookedAt: noon, Earlier: [11]int64{7}}}
+		b.Advance(noon + halfHour)
+		next := old
+		next.Span, next.Fixed = span, 9000
+		b.SetPeak("s", next, PeakTerms{})
+		expect.Equal(t, "a twentieth of the old fee", b.Totals().Energy, 50)
+		expect.Equal(t, "earlier peaks", b.Peaks["s"].Earlier, [11]int64{7})
+	}
+}
+
+func TestAPeakIsTheMeanOfAWholeSpan(t *testing.T) {
+	b := New(noon)
+	b.Set("n/0", mining(1000, 0))
+	b.Advance(noon + oneHour)
+	b.SetPeak("s", PeakTerms{From: noon, Until: noon + 9*oneHour, Span: oneHour, MicroPerKW: 1}, PeakTerms{})
+	expect.Equal(t, "the hour before the charge", b.Peaks["s"].Watts, 1000)
+	b.Advance(noon + 3*halfHour)
+	b.Set("n/0", mining(5000, 0))
+	b.Advance(noon + 2*oneHour)
+	expect.Equal(t, "halves of 1 and 5 kW", b.Peaks["s"].Watts, 3000)
 }

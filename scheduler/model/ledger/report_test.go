@@ -183,3 +183,17 @@ func TestWorkConvertsAndSaturates(t *testing.T) {
 		expect.Equal(t, "a value beyond the range", got, math.MaxInt64)
 	}
 }
+
+func TestPartsOfAWattHourAddUp(t *testing.T) {
+	b := New(noon + halfHour)
+	b.Set("n/0", mining(1, 0))
+	b.Advance(b.At + oneHour)
+	expect.Equal(t, "two halves", b.Totals().WattHours, 1)
+}
+
+func TestAnEmptyIntervalFailsTheCheck(t *testing.T) {
+	b := New(noon)
+	b.Set("n/0", kilowattJob)
+	b.Closed["n/0"] = []Interval{{From: noon, To: noon}}
+	expect.Equal(t, "refused", b.Check() != nil, true)
+}

@@ -1,10 +1,12 @@
 package ledger
 
 import (
+	"fmt"
 	"testing"
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -64,4 +66,51 @@ func TestTheMeanOfALeapingYield(t *testing.T) {
 	if m, known := b.BookedAt("", do.Coin, hourOf(start)); !known || m.Micro != 2_001_000_000 || m.Scale != 15 {
 		t.Errorf("%+v, %v", m, known)
 	}
+}
+
+func TestACoinHasNoMeanForAnHourWithAGap(t *testing.T) {
+	for _, listed := range []bool{false, true} {
+		b := unpricedBook()
+		if listed {
+			b.Yields["c"] = Yield{}
+		}
+		for _, scale := range []uint8{0, 9, 18} { // Each scale begins a new integral.
+			b.Advance(b.At + 1000)
+			b.SetYield("c", workload.Hashprice{MicroPerHour: 400, Scale: scale}, true)
+		}
+		b.Advance(noon + oneHour)
+		expect.Equal(t, fmt.Sprint("listed before: ", listed), b.Hours[0].Means, nil)
+	}
+}
+
+func TestAnOlderBookKeepsNoMeans(t *testing.T) {
+	b := pricedBook()
+	b.Noting = false
+	b.Set("n/0", kilowattMiner)
+	b.Advance(noon + oneHour)
+	b.Reprice(noon, Mean{Site: "s", Micro: 200})
+	expect.Equal(t, "means", b.Hours[0].Means, nil)
+}
+
+func TestACorrectedPriceChangesOnlyItsOwnLines(t *testing.T) {
+	b, other := pricedBook(), atSite("other", kilowattMiner)
+	other.Coin = "d"
+	b.Set("n/0", kilowattMiner)
+	b.Set("n/1", other)
+	b.Set("n/2", atSite("", kilowattJob))
+	b.SetPeak("s", PeakTerms{From: noon, Until: noon + oneHour, Fixed: 50}, PeakTerms{})
+	b.Advance(noon + 3*halfHour)
+	b.Set("n/0", unseenUse)
+	changes := func(hour workload.Instant, to Mean) (got []Booked) {
+		for _, c := range b.Reprice(hour, to) {
+			got = append(got, c.Got)
+		}
+		return got
+	}
+	expect.Equal(t, "energy", changes(noon, Mean{Site: "s", Micro: 130}), []Booked{{Energy: 30}})
+	expect.Equal(t, "a coin", changes(noon, Mean{Coin: "c", Micro: 600}), []Booked{{Revenue: 200}})
+	expect.Equal(t, "an open hour", changes(noon+oneHour, Mean{Site: "s", Micro: 1}), nil)
+	expect.Equal(t, "an hour before the book", changes(0, Mean{Site: "s", Micro: 1}), nil)
+	_, known := b.BookedAt("unused", "", noon)
+	expect.Equal(t, "a site without draw has a price", known, false)
 }

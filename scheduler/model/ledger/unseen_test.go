@@ -94,3 +94,33 @@ func TestAnOfferPaysNothingForWhatUnseenDevicesMayDraw(t *testing.T) {
 	b.Advance(noon + 2*oneHour)
 	expect.Equal(t, "then seen at rest", b.Totals().Revenue, 500)
 }
+
+func TestRecoveredMiningTakesTheHoursMeanYieldSoFar(t *testing.T) {
+	b := pricedBook()
+	b.Set("n/0", unseenUse)
+	b.Advance(noon + oneHour/4)
+	b.SetYield("c", workload.Hashprice{MicroPerHour: 800}, true)
+	b.Advance(noon + halfHour)
+	b.Set("n/0", kilowattMiner)
+	b.Recover("n/0", noon, b.At, kilowattMiner)
+	expect.Equal(t, "half an hour at 600", b.Totals().Revenue, 300)
+}
+
+func TestTheOldestLevyReachesBackButNotItsPrice(t *testing.T) {
+	e := Energy{Past: []Step{{At: 6, MicroPerKWh: 100, Levy: 3, Known: true}}}
+	price, levy, unpriced := e.integralOver(0, 10)
+	expect.Equal(t, "price, levy and unpriced time", [3]int64{price, levy, unpriced}, [3]int64{4 * 100, 10 * 3, 6})
+}
+
+func TestRecoveredWorkIsListedOnlyWhereIntervalsAreKept(t *testing.T) {
+	b := pricedBook()
+	b.Set("n/0", unseenUse)
+	b.Advance(noon + oneHour)
+	b.Set("n/0", kilowattJob)
+	b.Advance(b.At + KeepClosed)
+	b.Set("n/0", kilowattMiner)
+	want := b.History("n/0", 0)
+	expect.Equal(t, "changes of an old hour", len(b.Recover("n/0", noon, noon+oneHour, kilowattJob)), 2)
+	expect.Equal(t, "changes of hours that were seen", b.Recover("n/0", noon, b.At+1, kilowattMiner), nil)
+	expect.Equal(t, "intervals", b.History("n/0", 0), want)
+}
