@@ -1,10 +1,13 @@
 package leader
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func TestOnlyALivingNodeProvesAClone(t *testing.T) {
@@ -32,5 +35,42 @@ func TestOnlyALivingNodeProvesAClone(t *testing.T) {
 		if got != test.want {
 			t.Errorf("%s: got %d clones, want %d", test.name, got, test.want)
 		}
+	}
+}
+
+func TestAKnownCloneIsRefusedAndLoggedNowAndThen(t *testing.T) {
+	v, seen := currentView(t), state.CloneSeen{Node: "n", Boot: "other"}
+	v.Nodes.Put("n", state.Node{ID: "n", Boot: "own"})
+	v.Clones = []state.Clone{{CloneSeen: seen, Seen: noon}}
+	var nodes Nodes[int]
+	reg := state.NodeRegistered{Node: "n", Boot: "other"}
+	for after, want := range map[time.Duration]*state.Command{time.Second: nil, state.CloneLogEvery: {Actor: "scheduler", Clone: &seen}} {
+		got, err := nodes.CheckMachine(v, reg, 0, noon.Add(after))
+		expect.Equal(t, "refusal", workload.KindOf(err), workload.Conflict)
+		expect.Equal(t, fmt.Sprint("after ", after), got, want)
+	}
+	expect.Equal(t, "clones of a node without a session", nodes.Clones("n", 0), nil)
+	v.Schema = state.Version12
+	_, err := nodes.CheckMachine(v, reg, 0, noon)
+	expect.Equal(t, "beside older servers", err, nil)
+}
+
+func TestASessionFollowsEachRivalOnceAndOnlySoMany(t *testing.T) {
+	for name, c := range map[string]struct {
+		boots   int
+		rejoins bool
+		want    int
+	}{"one": {1, false, 1}, "too many": {maxRivals + 1, false, maxRivals}, "a new session": {1, true, 0}} {
+		var nodes Nodes[int]
+		nodes.Lead(0)
+		nodes.Join("n", "agent", 1, 0)
+		for i := range 2 * c.boots {
+			nodes.CheckMachine(currentView(t), state.NodeRegistered{Node: "n", Boot: workload.BootID(fmt.Sprint(i / 2))}, 0, noon)
+		}
+		if c.rejoins {
+			nodes.Join("n", "agent", 2, 0)
+		}
+		nodes.Clones("n", heartbeatGap)
+		expect.Equal(t, name, len(nodes.Clones("n", 2*heartbeatGap)), c.want)
 	}
 }

@@ -137,3 +137,157 @@ func TestAProbeRemembersThatItOnceReachedItsPool(t *testing.T) {
 	expect.Equal(t, "no longer probed", c.probes[pool], probe{reached: true})
 	expect.Equal(t, "up or down", c.probes[pool].up() || c.probes[pool].down(), false)
 }
+
+func TestARunLastsWhileItsDeviceKeepsItsChoice(t *testing.T) {
+	v := miningView(t, 1)
+	type times struct{ working, crashing workload.Instant }
+	for name, c := range map[string]struct {
+		change func(*state.Device)
+		age    int64
+		want   *times
+	}{
+		"no change":           {func(*state.Device) {}, 0, &times{1, 1}},
+		"an old sample":       {func(*state.Device) {}, 1, &times{0, 1}},
+		"a restart":           {func(d *state.Device) { d.Use.Kind = workload.Draining }, 0, &times{0, 1}},
+		"another option":      {func(d *state.Device) { d.Assigned.Option = "RVN" }, 0, &times{checkedAt, 0}},
+		"another pool":        {func(d *state.Device) { d.Work.Pool = "rvn" }, 0, &times{checkedAt, 0}},
+		"another miner":       {func(d *state.Device) { d.Work.Miner = "second" }, 0, &times{checkedAt, 0}},
+		"moved by a failure":  {func(d *state.Device) { d.Work.Pool, d.Failed = "rvn", &state.Failure{} }, 0, &times{checkedAt, 1}},
+		"parked by a failure": {func(d *state.Device) { d.Assigned.Kind, d.Failed = workload.Parked, &state.Failure{} }, 0, &times{0, 1}},
+		"parked":              {park, 0, nil},
+		"in foreign use":      {func(d *state.Device) { d.Foreign = "x" }, 0, nil},
+	} {
+		check := checkOn(v)
+		check.runs["n/0"] = &run{option: "KAS", pool: "kas", miner: "rex", working: 1, crashing: 1}
+		c.change(check.devices[0])
+		check.takeSamples(showing(workload.Sample{Hashrate: 1, Age: c.age}))
+		var got *times
+		if r := check.runs["n/0"]; r != nil {
+			got = &times{r.working, r.crashing}
+		}
+		expect.Equal(t, name, got, c.want)
+	}
+}
+
+// crashLoop is a check in which rex has just ended for the third time on the first device.
+func crashLoop(v *state.View) *nodeCheck {
+	c := checkOn(v)
+	c.devices[0].Failures = 3
+	c.devices[0].Failed = &state.Failure{
+		Quit: workload.Quit{Miner: "rex", Said: "oops"}, Kind: state.EventExited, Code: 2, Pool: "kas", Coin: "KAS", At: checkedAt,
+	}
+	return c
+}
+
+func TestWhenAMinerIsBlamedForItsCrashes(t *testing.T) {
+	const crashed = "it ended with exit code 2: oops"
+	v, sole := miningView(t, 2, secondMiner), miningView(t, 2)
+	steering := miningView(t, 2, secondMiner)
+	steering.Policy.Miner("rex").Args = []string{"agent", "steer"}
+	works := &run{miner: "rex", working: since(time.Hour)}
+	var c *nodeCheck
+	var d *state.Device
+	for name, test := range map[string]struct {
+		change func()
+		want   string
+	}{
+		"a crash loop":              {func() {}, crashed},
+		"failed starts":             {func() { d.Failed.Kind, d.Failed.Note = state.EventStartFailed, "busy" }, "it could not be started: busy"},
+		"too few crashes":           {func() { d.Failures = 2 }, ""},
+		"an old crash":              {func() { d.Failed.At = since(longRun) }, ""},
+		"an outlived crash":         {func() { d.Failed.Again = since(shortRun) }, ""},
+		"outlived by another miner": {func() { d.Failed.Again, d.Work.Miner = since(shortRun), "second" }, crashed},
+		"outlived on another coin":  {func() { d.Failed.Again, d.Work.Coin = since(shortRun), "RVN" }, crashed},
+		"the node's fault":          {func() { d.Failed.Cause = workload.CauseNode }, ""},
+		"a refusal":                 {func() { d.Failed.Refused = "payout" }, ""},
+		"no pool on record":         {func() { d.Failed.Pool = "" }, ""},
+		"a deleted coin":            {func() { d.Failed.Coin = "gone" }, ""},
+		"an unusable device":        {func() { d.Foreign = "x" }, ""},
+		"an avoided pool":           {func() { d.Avoids = []market.Avoid{{Pool: "kas"}} }, ""},
+		"a scouted pool":            {func() { d.Avoids = []market.Avoid{{Pool: "kas", Retry: 1}} }, crashed},
+		"a pool that just failed":   {func() { c.probes[kasPool] = probe{err: "x", since: checkedAt.Add(blameAfter)} }, ""},
+		"a probe that always fails": {func() { c.probes[kasPool] = probe{err: "x", since: 1} }, crashed},
+		"an equal device runs it":   {func() { c.runs["n/1"] = works }, ""},
+		"another model runs it":     {func() { c.runs["n/1"], c.devices[1].Model = works, "g2" }, crashed},
+		"it runs another algorithm": {func() { c.runs["n/1"], c.devices[1].Work.Coin = works, "RVN" }, crashed},
+		"another miner works":       {func() { c.runs["n/1"] = &run{miner: "second", working: 1} }, crashed},
+		"the only miner":            {func() { c.view = sole }, ""},
+		"the only miner on trial":   {func() { c.view, d.Failed.Trial = sole, true }, crashed},
+		"it only steers a machine":  {func() { c.view = steering }, ""},
+	} {
+		c = crashLoop(v)
+		d = c.devices[0]
+		test.change()
+		c.checkMiners()
+		_, early := avoidOf(c.devices[0], rexMiner)
+		expect.Equal(t, name+": blamed at once", early, false)
+		c.now = c.now.Add(blameAfter)
+		c.checkMiners()
+		a, _ := avoidOf(c.devices[0], rexMiner)
+		expect.Equal(t, name, a.Detail, test.want)
+		expect.Equal(t, name+": the other device", c.devices[1].Avoids, nil)
+	}
+}
+
+func TestACrashLoopEndsWithItsFailure(t *testing.T) {
+	c := crashLoop(miningView(t, 1))
+	c.checkMiners()
+	c.devices[0].Failed = nil
+	c.checkMiners()
+	expect.Equal(t, "crashing since", c.runs["n/0"].crashing, 0)
+}
+
+func TestHowLongADeviceMayBeWithoutWork(t *testing.T) {
+	v := miningView(t, 1)
+	v.Policy.Pool("kas").Endpoints = []string{"a", "b", "c"}
+	v.Warmups = market.Warmups{{WarmupKey: market.WarmupKey{Model: "g1", Algorithm: "kheavyhash"}, Duration: 4 * time.Minute}}
+	for name, c := range map[string]struct {
+		kind workload.DeviceKind
+		sim  bool
+		run  run
+		want time.Duration
+	}{
+		"a GPU tries each endpoint": {workload.GPU, false, run{pool: "kas", hashed: true}, noWorkAfter + 2*endpointTimeout},
+		"so does a practice miner":  {workload.ASIC, true, run{pool: "kas"}, noWorkAfter + 2*endpointTimeout},
+		"an ASIC at work":           {workload.ASIC, false, run{hashed: true}, noWorkAfter},
+		"an ASIC that boots":        {workload.ASIC, false, run{}, 8 * time.Minute},
+		"an ASIC that restarts":     {workload.ASIC, false, run{hashed: true, starting: true}, 8 * time.Minute},
+	} {
+		check := checkOn(v)
+		d := check.devices[0]
+		d.Kind, d.Sim = c.kind, c.sim
+		expect.Equal(t, name, check.noWorkLimit(d, &c.run), c.want)
+	}
+}
+
+func TestWhatADeviceSaysOfItsPool(t *testing.T) {
+	v, long := miningView(t, 1), since(time.Hour)
+	for name, c := range map[string]struct {
+		kind    workload.DeviceKind
+		reached bool
+		run     run
+		want    poolEvidence
+	}{
+		"just lost its pool":     {workload.GPU, false, run{noPool: checkedAt}, poolEvidence{stalled: 1}},
+		"just stopped":           {workload.GPU, true, run{noHash: checkedAt, hashed: true}, poolEvidence{stalled: 1}},
+		"just stopped, unprobed": {workload.GPU, false, run{noHash: checkedAt, hashed: true}, poolEvidence{}},
+		"never hashed":           {workload.GPU, false, run{noHash: long}, poolEvidence{stalled: 1}},
+		"an ASIC that boots":     {workload.ASIC, true, run{noHash: long}, poolEvidence{stalled: 1}},
+		"the same, unprobed":     {workload.ASIC, false, run{noHash: long}, poolEvidence{}},
+		"old shares":             {workload.GPU, true, run{working: long, shared: long}, poolEvidence{stalled: 1, working: 1}},
+		"old shares, unprobed":   {workload.GPU, false, run{working: long, shared: long}, poolEvidence{working: 1}},
+		"no sample":              {workload.GPU, true, run{shared: long}, poolEvidence{}},
+	} {
+		check := checkOn(v)
+		c.run.pool, c.want.pool, c.want.kinds = "kas", "kas", []workload.DeviceKind{c.kind}
+		check.devices[0].Kind, check.runs["n/0"], check.probes[kasPool] = c.kind, &c.run, probe{reached: c.reached}
+		expect.Equal(t, name, *check.evidence()[0], c.want)
+	}
+	check := crashLoop(v)
+	check.runs["n/0"] = &run{pool: "kas", working: long}
+	expect.Equal(t, "an exit", *check.evidence()[0], poolEvidence{pool: "kas", kinds: []workload.DeviceKind{workload.GPU}, stalled: 1})
+	check.devices[0].Failed.Kind, check.devices[0].Avoids = state.EventStartFailed, []market.Avoid{{Pool: "kas"}}
+	expect.Equal(t, "a failed start at an avoided pool", check.evidence(), nil)
+	check.devices[0].Avoids[0].Retry = 1
+	expect.Equal(t, "a scout works", check.evidence()[0].working, 1)
+}

@@ -59,3 +59,22 @@ func TestTheOldestWithdrawnOrdersAreForgotten(t *testing.T) {
 	c, _ := ForgetOrders(v, 2*withdrawnKept)
 	expect.Equal(t, "the newest that goes", c.Stored.Orders[withdrawnKept-1:], []state.StoredOrder{{Index: withdrawnKept}})
 }
+
+func TestAnOrderStaysInTheStoreForTheWayBack(t *testing.T) {
+	v := currentView(t, `{kind: Override, name: active, freeze: true, reason: r}`)
+	v.At, v.Revision, v.Orders = noon, 10, []state.Order{{Name: "active"}}
+	v.Upgrade = state.Upgrade{From: state.Version10, Revision: 5}
+	for _, c := range []struct {
+		order config.PostedOrder
+		stays bool
+	}{
+		{config.PostedOrder{Name: "in the backup", Revision: 5, Override: &config.Override{}}, true},
+		{config.PostedOrder{Name: "ends later", Revision: 5, Override: &config.Override{Until: noon + 1}}, true},
+		{config.PostedOrder{Name: "ended", Revision: 5, Override: &config.Override{Until: noon}}, false},
+		{config.PostedOrder{Name: "deleted", Revision: 5}, false},
+		{config.PostedOrder{Name: "active", Revision: 6, Override: &config.Override{}}, true},
+		{config.PostedOrder{Name: "later and withdrawn", Revision: 6, Override: &config.Override{}}, false},
+	} {
+		expect.Equal(t, c.order.Name, len(ProcessedOrders(v, config.Snapshot{Orders: []config.PostedOrder{c.order}})) == 0, c.stays)
+	}
+}

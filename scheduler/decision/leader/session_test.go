@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -92,4 +93,15 @@ func TestPlansFollowThePolicy(t *testing.T) {
 	if got := p.Plan(c.s.View(), "c", "n1", at(outlookTTL+2)); len(got.Bans) == 0 {
 		t.Errorf("a ban of the new policy is not in the plan: %+v", got)
 	}
+}
+
+func TestAMeteredOrOutdatedPlanIsSentAgainEarly(t *testing.T) {
+	v := miningView(t, 0, `{kind: Signal, name: m, site: north, meter: {broker: "mqtt://b.example", topic: t, unit: W, measures: import}}`)
+	var s Session
+	s.MarkSent(v, "n", at(0))
+	s.MarkOutdated()
+	expect.Equal(t, "outdated", s.Due(v, "n", at(0)), true)
+	s.MarkSent(v, "n", at(0))
+	expect.Equal(t, "within the renewal", s.Due(v, "n", at(meteredRenewal)), false)
+	expect.Equal(t, "after it", s.Due(v, "n", at(meteredRenewal+1)), true)
 }

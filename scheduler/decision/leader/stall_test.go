@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
@@ -40,5 +41,34 @@ func TestAJobWithoutStepsIsStopped(t *testing.T) {
 		if got != want {
 			t.Errorf("%s: got a stop in minute %d, want %d", minutes, got, want)
 		}
+	}
+}
+
+func TestOnlyAWatchedAttemptCanBeIdleOrStalled(t *testing.T) {
+	var v *state.View
+	var j *state.Job
+	var a *state.Attempt
+	id := workload.AttemptID{Job: 1, Attempt: 1}
+	for name, c := range map[string]struct {
+		change func()
+		want   int
+	}{
+		"watched":        {func() {}, 1},
+		"without limits": {func() { j.Spec.Limits = workload.Limits{} }, 0},
+		"restarted":      {func() { a.Number++ }, 0},
+		"stopping":       {func() { a.Phase = workload.Stopping }, 0},
+		"suspended":      {func() { a.Suspended = 1 }, 0},
+		"silent":         {func() { v.Nodes.Ref("n").Silent = true }, 0},
+		"forgotten":      {func() { v = currentView(t) }, 0},
+	} {
+		v, j, a = runningJob(t, workload.Spec{Limits: workload.Limits{Idle: time.Minute, Stall: time.Minute}})
+		var idle IdleWatcher
+		var stall StallWatcher
+		steps := map[workload.AttemptID]int64{id: 0}
+		expect.Equal(t, "idle at first sight", idle.Due(v, map[workload.AttemptID]workload.Usage{id: {Watched: 60_000}}, at(0)), nil)
+		expect.Equal(t, "stalled at first sight", stall.Due(v, steps, at(time.Minute)), nil)
+		c.change()
+		expect.Equal(t, name+": idle", len(idle.Due(v, map[workload.AttemptID]workload.Usage{id: {Watched: 120_000}}, at(0))), c.want)
+		expect.Equal(t, name+": stalled", len(stall.Due(v, steps, at(2*time.Minute))), c.want)
 	}
 }

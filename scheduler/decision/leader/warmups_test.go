@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -45,4 +46,43 @@ func TestThreeStartsOutvoteTheLoggedWarmup(t *testing.T) {
 		got = append(got, changed)
 	}
 	expect.Equal(t, "changed", got, []bool{false, false, true})
+}
+
+func TestAFewLikeStartsAreFollowedToTheirEnd(t *testing.T) {
+	for name, c := range map[string]struct {
+		version  int
+		speed    int64
+		sim      bool
+		followed int
+	}{
+		"real GPUs":      {state.SchemaVersion, 1, false, maxStarts},
+		"simulated ones": {state.SchemaVersion, 1, true, 0},
+		"a fast clock":   {state.SchemaVersion, 2, false, 0},
+		"older servers":  {state.Version12, 1, false, 0},
+	} {
+		v := miningView(t, maxStarts+1)
+		v.Schema = c.version
+		for _, d := range v.Devices.Refs() {
+			d.Sim = c.sim
+		}
+		var r Readings
+		var got, want market.Warmups
+		observe := func(after time.Duration, rate int64) {
+			for _, command := range r.Observe(v, Now{Market: noon.Add(after), Speed: c.speed}, showing(workload.Sample{Hashrate: rate})) {
+				got = append(got, command.Readings.Warmups...)
+			}
+		}
+		observe(settleTime, 0)
+		for i := range time.Duration(startSamples) {
+			observe(settleTime+(i+1)*DrawsEvery, 100)
+		}
+		expect.Equal(t, name+": followed", len(r.warmups.starts), c.followed)
+		observe(6*time.Minute, 100)
+		if c.followed > 0 {
+			key := market.WarmupKey{Model: "g1", Algorithm: "kheavyhash", Miner: "rex"}
+			want = market.Warmups{{WarmupKey: key, Duration: settleTime + DrawsEvery}}
+		}
+		expect.Equal(t, name, got, want)
+		expect.Equal(t, name+": still followed", len(r.warmups.starts), 0)
+	}
 }
