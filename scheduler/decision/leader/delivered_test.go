@@ -1,10 +1,12 @@
 package leader
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -43,4 +45,34 @@ func TestHandedWorkIsToldByTheHour(t *testing.T) {
 	if r := told[0].Real; r <= 0 || r > 900_000 {
 		t.Errorf("after fees %d", r)
 	}
+}
+
+func TestOnlyRealSettledMinersDeliverWork(t *testing.T) {
+	v := miningView(t, 16)
+	v.Devices.Ref("n/12").Sim, v.Devices.Ref("n/13").Use.Option, v.Devices.Ref("n/14").Work.Hash = true, "RVN", 0
+	var work DeliveredWork
+	sample := func(id workload.DeviceID) (workload.Sample, bool) { return workload.Sample{}, id != "n/15" }
+	work.Observe(v, noon, sample)
+	var got []workload.DeviceID
+	for _, row := range work.Observe(v, noon+workload.HourMillis, sample)[0].Handed.Miners {
+		got = append(got, row.Device)
+	}
+	expect.Equal(t, "devices in order", got, v.Nodes.At("n").Devices[:12])
+}
+
+func TestASilenceOrANewRateEndsARowOfDeliveredWork(t *testing.T) {
+	v := miningView(t, 1)
+	var work DeliveredWork
+	var rows []string
+	for _, step := range []struct{ minute, accepted, hash int64 }{
+		{0, 0, 100}, {10, 1, 100}, {20, -1, 100}, {30, 5, 100}, {35, 7, 100}, {40, 7, 90}, {60, 10, 90},
+	} {
+		v.Devices.Ref("n/0").Work.Hash = step.hash
+		for _, c := range work.Observe(v, noon+workload.Instant(step.minute*60_000), showing(workload.Sample{Accepted: step.accepted})) {
+			for _, row := range c.Handed.Miners {
+				rows = append(rows, fmt.Sprintf("%d in %d min at %d", row.Accepted, row.Millis/60_000, row.Hash))
+			}
+		}
+	}
+	expect.Equal(t, "rows", rows, []string{"1 in 10 min at 100", "2 in 5 min at 100", "3 in 20 min at 90"})
 }

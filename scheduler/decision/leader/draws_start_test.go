@@ -84,3 +84,39 @@ func TestAReadingExpiresUnlessASampleConfirmsIt(t *testing.T) {
 		}
 	}
 }
+
+func TestWhoseDrawIsBookedSampleBySample(t *testing.T) {
+	var v *state.View
+	var d *state.Device
+	var draws *Draws
+	for name, c := range map[string]struct {
+		change func()
+		after  time.Duration
+		want   int
+	}{
+		"a new miner":               {func() { d.Hashing = &state.Hashing{} }, 0, 1},
+		"older servers":             {func() { v.Schema = state.Version11 }, 0, 0},
+		"a slow switch":             {func() { d.Use.Kind = workload.Draining }, time.Hour, 1},
+		"a simulated one":           {func() { d.Use.Kind, d.Sim = workload.Draining, true }, 0, 0},
+		"a switch to a job":         {func() { d.Use.Kind, d.Assigned.Kind = workload.Draining, workload.Training }, 0, 0},
+		"an earlier leader's start": {func() { d.Hashing = &state.Hashing{} }, 2 * DrawsEvery, 1},
+		"one that has its rate":     {func() { d.Hashing = &state.Hashing{Hashrate: 1} }, 2 * DrawsEvery, 0},
+		"one whose warm-up is over": {func() { d.Hashing = &state.Hashing{} }, maxWarmup, 0},
+		"a known miner that stopped": {func() {
+			draws.usageOf(d)
+			d.Hashing = &state.Hashing{}
+		}, 2 * DrawsEvery, 0},
+	} {
+		v, draws = miningView(t, 1), &Draws{}
+		d = v.Devices.Ref("n/0")
+		c.change()
+		expect.Equal(t, name, len(draws.ObserveStarts(v, noon.Add(c.after), showing(workload.Sample{Watts: 90}))), c.want)
+	}
+}
+
+func TestThePlansRateReturnsAfterAWarmupWithoutRates(t *testing.T) {
+	v, silent := miningView(t, 1), showing(workload.Sample{Hashrate: -1})
+	var draws Draws
+	v.Devices.Ref("n/0").Hashing = draws.ObserveStarts(v, noon, silent)[0].Drew.Devices[0].Hashing
+	expect.Equal(t, "booked", draws.Observe(v, noon.Add(maxWarmup), silent)[0].Drew.Devices, []state.DeviceDrew{{Device: "n/0", Since: noon}})
+}

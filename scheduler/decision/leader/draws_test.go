@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -52,4 +53,54 @@ func TestDrawsAreBookedAsMeasured(t *testing.T) {
 			t.Errorf("%d: what is simulated is estimated", i)
 		}
 	}
+}
+
+func TestWhatAWarmMinerIsBookedWith(t *testing.T) {
+	type hashing = state.Hashing
+	paid := &hashing{Hashrate: 90}
+	v := currentView(t)
+	for name, c := range map[string]struct {
+		booked           *hashing
+		unreported, mute bool
+		sample           workload.Sample
+		times            int
+		want             *hashing
+	}{
+		"a late first rate":       {&hashing{}, true, false, workload.Sample{Hashrate: 90}, 1, paid},
+		"no answer after a start": {&hashing{}, true, true, workload.Sample{Hashrate: -1}, maxMissing, &hashing{Lost: true}},
+		"no answer at all":        {nil, false, true, workload.Sample{Hashrate: -1}, 1, &hashing{Lost: true}},
+		"one rate after a loss":   {&hashing{Lost: true}, false, false, workload.Sample{Hashrate: 90}, 1, &hashing{Lost: true}},
+		"no pool":                 {paid, false, false, workload.Sample{Hashrate: 90, NoPool: true}, 1, &hashing{Hashrate: 90, Unpaid: true}},
+		"one gap":                 {paid, false, false, workload.Sample{Hashrate: -1}, 1, paid},
+		"one odd draw":            {paid, false, false, workload.Sample{Hashrate: 90, Watts: 9}, 1, paid},
+		"the same without a rate": {&hashing{}, false, false, workload.Sample{Watts: 9}, 1, &hashing{}},
+	} {
+		u, d := usage{unreported: c.unreported}, &state.Device{Use: workload.Use{Kind: workload.Mining}, Work: state.Work{Hash: 100}, Hashing: c.booked}
+		if c.mute {
+			d.Defies.Cause = workload.NoAnswer
+		}
+		for range c.times - 1 {
+			u.observe(v, d, c.sample)
+		}
+		got, changed := u.observe(v, d, c.sample)
+		expect.Equal(t, name, got, state.DeviceDrew{Hashing: c.want})
+		expect.Equal(t, name+": changed", changed, c.booked == nil || *c.booked != *c.want)
+	}
+}
+
+func TestARepeatedOrMissingSampleHasNoFigures(t *testing.T) {
+	want := workload.UnknownSample("n/0", 0)
+	expect.Equal(t, "repeated", freshSample(showing(workload.Sample{Watts: 9, Age: 1}), "n/0"), want)
+	expect.Equal(t, "missing", freshSample(func(workload.DeviceID) (workload.Sample, bool) { return workload.Sample{}, false }, "n/0"), want)
+}
+
+func TestANewUseBeginsANewMean(t *testing.T) {
+	v := miningView(t, 1)
+	var draws Draws
+	for range firstWindow {
+		v.Devices.Ref("n/0").Since++
+		expect.Equal(t, "commands", draws.Observe(v, noon.Add(time.Hour), showing(workload.Sample{Watts: 9, Hashrate: -1})), nil)
+	}
+	draws.Observe(currentView(t), noon, nil)
+	expect.Equal(t, "records of deleted devices", len(draws.devices), 0)
 }

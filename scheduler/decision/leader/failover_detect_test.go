@@ -291,3 +291,12 @@ func TestWhatADeviceSaysOfItsPool(t *testing.T) {
 	check.devices[0].Avoids[0].Retry = 1
 	expect.Equal(t, "a scout works", check.evidence()[0].working, 1)
 }
+
+func TestAFailedPoolIsAvoidedOnlyByTheDevicesThatWouldUseIt(t *testing.T) {
+	c := checkOn(miningView(t, 4))
+	c.runs["n/0"], c.runs["n/3"] = &run{pool: "kas", noPool: 1}, &run{pool: "deleted", noPool: 1}
+	c.devices[2].Kind = workload.ASIC
+	c.checkPools()
+	expect.Equal(t, "entries of another GPU", len(c.devices[1].Avoids), 1)
+	expect.Equal(t, "entries of an ASIC", len(c.devices[2].Avoids), 0)
+}

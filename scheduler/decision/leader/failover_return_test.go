@@ -46,14 +46,16 @@ func TestHowLongAScoutWaits(t *testing.T) {
 
 func TestTheDevicesThatLoseLeastScout(t *testing.T) {
 	v := miningView(t, 3)
+	twoRest := [3]workload.UseKind{workload.Mining, workload.Parked, workload.Parked}
+	allWork := [3]workload.UseKind{workload.Training, workload.Mining, workload.Mining}
 	for name, c := range map[string]struct {
 		avoid market.Avoid
 		uses  [3]workload.UseKind
 		want  [3]bool
 	}{
-		"one resting device tries a pool": {market.Avoid{Pool: "kas"}, [3]workload.UseKind{workload.Mining, workload.Parked, workload.Parked}, [3]bool{1: true}},
-		"all of them try a miner":         {market.Avoid{Miner: "rex"}, [3]workload.UseKind{workload.Mining, workload.Parked, workload.Parked}, [3]bool{false, true, true}},
-		"a miner goes before a job":       {market.Avoid{Pool: "kas"}, [3]workload.UseKind{workload.Training, workload.Mining, workload.Mining}, [3]bool{1: true}},
+		"one resting device tries a pool": {market.Avoid{Pool: "kas"}, twoRest, [3]bool{1: true}},
+		"all of them try a miner":         {market.Avoid{Miner: "rex"}, twoRest, [3]bool{false, true, true}},
+		"a miner goes before a job":       {market.Avoid{Pool: "kas"}, allWork, [3]bool{1: true}},
 	} {
 		check := checkOn(v)
 		for i, d := range check.devices {

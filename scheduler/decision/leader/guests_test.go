@@ -142,3 +142,43 @@ func TestALoanIsBusySinceTheWorkThatAStopWouldLose(t *testing.T) {
 		expect.Equal(t, name, busySince(j, oneLoan{status: workload.ReplicaStatus{Load: c.load, WorkStarted: c.started}}, now), c.want)
 	}
 }
+
+func TestWhatAGuestNeedsOfALoanAndTwoFreeNodes(t *testing.T) {
+	type reports = [3]workload.GuestReport
+	type nodes = [][]workload.NodeID
+	var v *state.State
+	unchanged, loan := func() {}, []workload.JobID{1}
+	first, both := waits("a:1x4"), waits("a:1x2 b:1x1")
+	open, busy := first, workload.GuestReport{Running: []string{"r"}, Occupied: true}
+	open.Open = true
+	for name, c := range map[string]struct {
+		change  func()
+		reports reports
+		want    GuestNeeds
+	}{
+		"no work":                  {unchanged, reports{}, GuestNeeds{Unused: loan}},
+		"work for the loan":        {unchanged, reports{open, first}, GuestNeeds{GPUs: 4}},
+		"work too large":           {unchanged, reports{1: waits("a:1x5")}, GuestNeeds{Unused: loan}},
+		"a full open node":         {unchanged, reports{busy, open, first}, GuestNeeds{GPUs: 8, Missing: nodes{{"n3"}}}},
+		"partners in the guest":    {unchanged, reports{busy, waits("a:2x4")}, GuestNeeds{GPUs: 8, Missing: nodes{{"n2"}}}},
+		"a drained loan":           {func() { v.Nodes.Ref("n1").Drivers[0].Text = "drained" }, reports{}, GuestNeeds{Unusable: loan}},
+		"a drained loan at work":   {func() { v.Nodes.Ref("n1").Drivers[0].Text = "drained" }, reports{busy}, GuestNeeds{GPUs: 4}},
+		"a loan no longer offered": {func() { v.Nodes.Ref("n1").Drivers[0].Devices = 0 }, reports{}, GuestNeeds{Unused: loan}},
+		"a node not offered":       {func() { v.Nodes.Ref("n2").Drivers[0].Devices = 0 }, reports{busy, first}, GuestNeeds{GPUs: 4}},
+		"a node of another guest":  {func() { v.Nodes.Ref("n2").Drivers[0].Driver = "kubernetes" }, reports{busy, first}, GuestNeeds{GPUs: 4}},
+		"a node with three GPUs":   {func() { v.Devices.Ref("n2/0").Kind = workload.ASIC }, reports{busy, first}, GuestNeeds{GPUs: 4}},
+		"another service's loan":   {func() { v.Jobs.Ref(1).Spec.Replica.Service = "other" }, reports{first}, GuestNeeds{}},
+		"two partitions overlap": {
+			func() { v.Jobs.Ref(1).Spec.Replica = nil },
+			reports{both, waits("a:1x2"), waits("b:1x1")}, GuestNeeds{GPUs: 4, Missing: nodes{{"n1"}}},
+		},
+	} {
+		v = guestOn(4, 4, 4)
+		v.Jobs.Put(1, state.Job{ID: 1, Spec: slurmService.ReplicaSpec(1).Default()})
+		v.Devices.Ref("n1/0").Assigned.Job = 1
+		c.change()
+		got, err := GuestDemand(v, slurmService, func(id workload.NodeID) (workload.GuestReport, bool) { return c.reports[id[1]-'1'], true })
+		expect.NoError(t, err)
+		expect.Equal(t, name, got, c.want)
+	}
+}

@@ -1,10 +1,12 @@
 package leader
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -58,5 +60,20 @@ func TestAnIdleJobIsWarnedAndStopped(t *testing.T) {
 		if got += " " + string(c.phase(job)); got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.minutes, got, tt.want)
 		}
+	}
+}
+
+func TestAnAgentsRestartBeginsTheIdleTimeAgain(t *testing.T) {
+	v, _, _ := runningJob(t, workload.Spec{Limits: workload.Limits{Idle: time.Minute}})
+	var w IdleWatcher
+	for _, watched := range []workload.Instant{0, 40_000, 0, 40_000} {
+		expect.Equal(t, "warnings", w.Due(v, map[workload.AttemptID]workload.Usage{{Job: 1, Attempt: 1}: {Watched: watched}}, at(0)), nil)
+	}
+}
+
+func TestAnIdleJobGetsBothItsLimitAndItsWarningsTime(t *testing.T) {
+	for idle, until := range map[workload.Instant]workload.Instant{59_999: noon, 60_000: noon + 1} {
+		_, due := idleState{idle: idle}.check(time.Minute, state.Attempt{Course: state.Course{IdleUntil: until}}, at(0))
+		expect.Equal(t, fmt.Sprint("stopped after ", idle), due, false)
 	}
 }

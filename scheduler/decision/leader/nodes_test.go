@@ -1,12 +1,14 @@
 package leader
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -144,4 +146,17 @@ func tableOf[K ~uint64 | ~string, V any](m map[K]V) *state.Table[K, V] {
 		t.Put(k, v)
 	}
 	return t
+}
+
+func TestWhenANodeWasLastHeard(t *testing.T) {
+	var n Nodes[int]
+	n.Lead(0)
+	n.Join("n", "agent", 1, time.Second)
+	expect.Equal(t, "at its join", fmt.Sprint(n.LastHeard("n")), "1s true")
+	n.Heard("n", 1, 2*time.Second)
+	n.Leave("n", 1)
+	expect.Equal(t, "a session that has left counts", n.Heard("n", 1, 3*time.Second), false)
+	expect.Equal(t, "at its last message", fmt.Sprint(n.LastHeard("n")), "2s true")
+	n.ResetSilence(9 * time.Second)
+	expect.Equal(t, "after the leader's pause", fmt.Sprint(n.LastHeard("n")), "9s false")
 }

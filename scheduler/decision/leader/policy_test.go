@@ -1,12 +1,15 @@
 package leader
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -128,4 +131,109 @@ func TestTheLogGetsADeltaFromVersion12(t *testing.T) {
 	if delta := cmd.Policy.Delta; cmd.Policy.Documents != nil || delta == nil || len(delta.Put) != 1 || delta.Put[0].Name != "b" {
 		t.Errorf("after the raise: got %+v, want only the tenant b", cmd.Policy)
 	}
+}
+
+func TestTheLogTakesTheNotesOfChangedDocumentsOnly(t *testing.T) {
+	const tenant, changed = `{kind: Tenant, name: t}`, `{kind: Tenant, name: t, borrow: 1 GPU}`
+	const other, order = `{kind: Tenant, name: other}`, `{kind: Override, name: t, freeze: true, reason: r}`
+	for name, c := range map[string]struct {
+		kind          config.Kind
+		before, after string
+		revision      int64
+		want          int
+	}{
+		"added":               {config.KindTenant, other, tenant, 10, 1},
+		"changed":             {config.KindTenant, tenant, changed, 10, 1},
+		"unchanged":           {config.KindTenant, tenant, tenant, 11, 0},
+		"deleted":             {config.KindTenant, tenant, other, 11, 1},
+		"deleted by hand":     {config.KindTenant, tenant, other, 10, 0},
+		"never there":         {config.KindTenant, other, other, 11, 0},
+		"a new order":         {config.KindOverride, other, order, 11, 1},
+		"a stale copy of one": {config.KindOverride, other, order, 10, 0},
+	} {
+		v := currentView(t, c.before)
+		v.Revision = 10
+		docs, err := config.Parse("p.yaml", []byte(c.after))
+		expect.NoError(t, err)
+		s := config.Snapshot{Batch: c.revision, Documents: docs, Orders: []config.PostedOrder{{Name: "t", Revision: c.revision}}}
+		s.Words = []config.Word{{Key: config.Key{Kind: c.kind, Name: "t"}}}
+		expect.Equal(t, name, len(changeNotes(v, s)), c.want)
+	}
+}
+
+func TestWhichReadingsOfAFeedAreNews(t *testing.T) {
+	old, pending := market.Observation{Feed: "f", At: noon}, market.Observation{Feed: "f", At: noon + 1}
+	foreign := market.Observation{Feed: "f", At: noon, FX: market.Conversion{Currency: "EUR"}}
+	for name, c := range map[string]struct {
+		version int
+		reading market.Observation
+		want    bool
+	}{
+		"one that awaits confirmation": {state.Version12, pending, false},
+		"another value":                {state.Version12, market.Observation{Feed: "f", At: noon, Value: 1}, true},
+		"an older one":                 {state.Version12, market.Observation{Feed: "f"}, false},
+		"the same for older servers":   {state.Version11, market.Observation{Feed: "f"}, true},
+		"a converted one":              {state.Version10, foreign, true},
+		"before they can read that":    {state.Version4, foreign, false},
+	} {
+		v := currentView(t)
+		v.Schema, v.Quotes = c.version, market.Quotes{"f": {Observation: old, Pending: &pending}}
+		_, got := Quotes(v, []market.Observation{c.reading}, noon)
+		expect.Equal(t, name, got, c.want)
+	}
+}
+
+func TestASitesPriceFollowsItsFeedInTheSameCommand(t *testing.T) {
+	v := currentView(t, `{kind: Site, name: s, zone: UTC, power: {cap: 9kW}, tariff: t}`,
+		`{kind: Tariff, name: t, currency: USD, feed: spot}`, `{kind: Feed, name: spot, unit: USD/kWh, sources: [{value: 0.1}]}`)
+	feed := v.Policy.Feed("spot")
+	reading, err := market.ConvertQuote("spot", feed.Sources[0].Value, feed.Unit, feed.Currency, noon, "constant")
+	expect.NoError(t, err)
+	v.Book.SetEnergy("s", []ledger.Step{{MicroPerKWh: 7, Known: true}})
+	priceAfter := func(readings ...market.Observation) ledger.Step {
+		c, _ := Quotes(v, readings, noon)
+		return c.Quotes.Energy["s"][0]
+	}
+	expect.Equal(t, "a first reading", priceAfter(reading).MicroPerKWh, 100_000)
+	misquoted := reading
+	misquoted.At, misquoted.Value, misquoted.FX.Currency = noon+1, 1, "EUR"
+	v.Quotes["spot"] = market.Quote{Observation: misquoted}
+	expect.Equal(t, "after a quote in the wrong currency", priceAfter(reading).MicroPerKWh, 100_000)
+	expect.Equal(t, "without a reading", priceAfter(), ledger.Step{At: noon, Assumed: 7})
+	v.Schema, v.Quotes = state.Version4, market.Quotes{}
+	expect.Equal(t, "for older servers", priceAfter(), ledger.Step{At: noon})
+}
+
+func TestOnlyThePricesOfTheNextDayMustBeInTheBook(t *testing.T) {
+	for after, want := range map[workload.Instant]bool{0: true, 1: false, 24 * workload.HourMillis: false, 24*workload.HourMillis + 1: true} {
+		expect.Equal(t, fmt.Sprint("a missing step after ", after), sameSteps(ledger.Energy{}, []ledger.Step{{}, {At: noon + after}}, noon), want)
+	}
+}
+
+func TestQuotesCarryASitesChargesAndPromises(t *testing.T) {
+	v := currentView(t, `{kind: Site, name: s, zone: UTC, power: {cap: 2MW}, tariff: t}`,
+		`{kind: Tariff, name: t, currency: USD, bands: [{price: 0 USD/kWh}], demandCharge: {price: 2 USD/kW, per: month}}`,
+		`{kind: Calendar, name: reserve, site: s, reduce: {to: 1MW}, credit: 8760 USD/MW-year}`)
+	c, _ := Quotes(v, nil, noon)
+	expect.Equal(t, "intervals", c.Quotes.Intervals, map[workload.SiteName]int64{"s": workload.HourMillis / 4})
+	expect.Equal(t, "a megawatt for an hour", c.Quotes.Promises, map[workload.SiteName]workload.Rate{"s": 1_000_000})
+	v.Schema = state.Version11
+	c, _ = Quotes(v, nil, noon)
+	expect.Equal(t, "the charge for older servers", c.Quotes.Peaks["s"][0].MicroPerKW, 2_000_000)
+	v.Book.SetPeak("s", c.Quotes.Peaks["s"][0], c.Quotes.Peaks["s"][1])
+	v.Policy = currentView(t, `{kind: Site, name: s, zone: UTC, power: {cap: 2MW}}`).Policy
+	expect.Equal(t, "a lifted charge", peakTerms(v, noon), map[workload.SiteName][2]ledger.PeakTerms{"s": {}})
+}
+
+func TestOnlyTheNewHoursOfACurveAreLogged(t *testing.T) {
+	v := currentView(t)
+	v.Curves = map[string]market.Curve{"f": {From: noon, Micro: []int64{1}}}
+	_, due := Curves(v, v.Curves)
+	expect.Equal(t, "the same curve", due, false)
+	longer := map[string]market.Curve{"f": {From: noon, Micro: []int64{1, 2}}}
+	c, _ := Curves(v, longer)
+	expect.Equal(t, "a longer one", c.Quotes.Curves, map[string]market.Curve{"f": {From: noon + workload.HourMillis, Micro: []int64{2}}})
+	v.Schema = state.Version10
+	_, due = Curves(v, longer)
+	expect.Equal(t, "beside older servers", due, false)
 }

@@ -4,7 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -193,4 +195,128 @@ func TestTheDrawRisesWithTheRateAfterALongWarmup(t *testing.T) {
 	if got := b.gpu().Draw; got != 300 {
 		t.Errorf("the booked draw one sample after the warm-up: got %d W, want 300", got)
 	}
+}
+
+var rexSetting = market.Setting{Algorithm: "kheavyhash", Miner: "rex"}
+
+// readingsAfter takes some rounds of samples, well after the warm-up. It returns the figures of each changed list.
+func readingsAfter(v *state.View, rounds int, sample Sampler) map[string][]figures {
+	var r Readings
+	got := map[string][]figures{}
+	for range rounds {
+		for _, c := range r.Observe(v, Now{Real: noon, Market: noon.Add(time.Hour)}, sample) {
+			for _, list := range c.Readings.Lists {
+				var all []figures
+				for _, reading := range list.Readings {
+					all = append(all, figures{reading.Hashrate, reading.Watts})
+				}
+				got[string(list.Model)+string(list.Device)] = all
+			}
+		}
+	}
+	return got
+}
+
+func TestWhoseReadingsADevicesSamplesBecome(t *testing.T) {
+	type lists = map[string][]figures
+	var v *state.View
+	var d *state.Device
+	shown := []figures{{megahash, 200}}
+	try := func(version int) {
+		v.Schema, d.Model = version, "new"
+		d.Assigned.Option = v.Rate(v.Policy, d).AllChoices()[0].ID
+		d.Use = d.Assigned
+	}
+	for name, c := range map[string]struct {
+		change func()
+		rounds int // The first only shows that the use has begun.
+		want   lists
+	}{
+		"a miner":                    {func() {}, 1 + firstWindow, lists{"g1": shown, "n/0": shown}},
+		"too few samples":            {func() {}, firstWindow, lists{}},
+		"a trial":                    {func() { try(state.SchemaVersion) }, 1 + firstWindow, lists{"new": shown, "n/0": shown}},
+		"an unfinished trial":        {func() { try(state.SchemaVersion) }, firstWindow, lists{}},
+		"a GPU at rest":              {func() { park(d) }, 1 + steadyWindow, lists{"g1": {{0, 200}}}},
+		"a short rest":               {func() { park(d) }, steadyWindow, lists{}},
+		"a simulated GPU":            {func() { d.Sim = true }, 9, lists{}},
+		"a GPU that has a new order": {func() { d.Use.Option = "RVN" }, 9, lists{}},
+		"an option that has gone":    {func() { d.Use.Option, d.Assigned.Option = "gone", "gone" }, 9, lists{}},
+		"an absurd rate":             {func() { v.Policy.Profile("g1").Modes[0].Hashrate = 1 }, 2 * trialRounds, lists{}},
+		"version 12":                 {func() { v.Schema = state.Version12 }, 1 + firstWindow, lists{"g1": shown}},
+		"a trial in version 12":      {func() { try(state.Version12) }, 1 + firstWindow, lists{"new": shown}},
+		"version 11":                 {func() { v.Schema = state.Version11 }, 9, lists{}},
+		"an ASIC left as found": {func() {
+			park(d)
+			d.Kind, d.Driver, d.Model, d.Reason.Code = workload.ASIC, "cgminer", "new", workload.CodeNoProfile
+		}, 1 + steadyWindow, lists{"n/0": shown}},
+	} {
+		v = miningView(t, 1)
+		d = v.Devices.Ref("n/0")
+		c.change()
+		expect.Equal(t, name, readingsAfter(v, c.rounds, showing(workload.Sample{Hashrate: megahash, Watts: 200})), c.want)
+	}
+}
+
+func TestAModelsReadingIncludesItsCardsThatDoNotMine(t *testing.T) {
+	v := miningView(t, 2)
+	rating := v.Rate(v.Policy, v.Devices.Ref("n/0"))
+	option, _ := rating.Option()
+	setting, release := rating.SettingOf(option)
+	old := market.Readings{{Setting: setting, Release: release, Hashrate: megahash, Watts: 400, At: noon}}
+	v.Devices.Ref("n/0").Readings, v.Devices.Ref("n/1").Readings = old, old
+	v.Devices.Ref("n/1").Use.Kind = workload.Training
+	sample := showing(workload.Sample{Hashrate: megahash, Watts: 200})
+	expect.Equal(t, "a first reading", readingsAfter(v, 1+firstWindow, sample)["g1"], []figures{{megahash, 200}})
+	v.Readings = map[workload.ModelName]market.Readings{"g1": old}
+	expect.Equal(t, "a later one", readingsAfter(v, 1+2*steadyWindow, sample)["g1"], []figures{{megahash, 300}})
+}
+
+func TestWhenAReadingIsDue(t *testing.T) {
+	gpu, card := subject{owner{model: "m"}, rexSetting, ""}, subject{owner{device: "n/0"}, rexSetting, ""}
+	asics := subject{owner: gpu.owner, setting: market.Setting{Algorithm: "sha256d"}}
+	asic := subject{owner: card.owner, setting: asics.setting}
+	const never, jumped = 0, 2 * steadyWindow
+	for name, c := range map[string]struct {
+		subject         subject
+		logged, samples []figures
+		round           int
+	}{
+		"the same figures":          {gpu, []figures{{100, 900}}, []figures{{100, 910}}, never},
+		"a creeping rate":           {gpu, []figures{{100, 900}}, []figures{{95, 900}}, longWindows * steadyWindow},
+		"slower GPUs":               {gpu, []figures{{100, 900}}, []figures{{50, 900}}, jumped},
+		"a weak ASIC":               {asic, []figures{{100, 900}}, []figures{{50, 900}}, jumped},
+		"its model":                 {asics, []figures{{100, 900}}, []figures{{50, 900}}, never},
+		"its model's first draw":    {asics, []figures{{100, 0}}, []figures{{50, 900}}, jumped},
+		"its model's new draw":      {asics, []figures{{100, 900}}, []figures{{100, 500}}, jumped},
+		"a trial without samples":   {gpu, nil, nil, trialRounds},
+		"a known model without any": {gpu, []figures{{100, 900}}, nil, never},
+		"a card without any":        {card, nil, nil, never},
+		"ASICs without any":         {asics, nil, nil, never},
+	} {
+		var list market.Readings
+		for _, f := range c.logged {
+			list = append(list, market.Reading{Setting: c.subject.setting, Hashrate: f.hashrate, Watts: f.watts})
+		}
+		r, got := Readings{series: map[subject]*series{}}, never
+		for round := 1; round < 100 && got == never; round++ {
+			if _, due := r.update(c.subject, c.samples, list, noon); due {
+				got = round
+			}
+		}
+		expect.Equal(t, name, got, c.round)
+	}
+}
+
+func TestOneRoundKeepsAllNewReadingsOfAModel(t *testing.T) {
+	v := miningView(t, 2)
+	park(v.Devices.Ref("n/1"))
+	rounds := 0
+	got := readingsAfter(v, 1+steadyWindow, func(id workload.DeviceID) (workload.Sample, bool) {
+		if id == "n/0" {
+			rounds++
+		}
+		// The draw wavers too much for an early reading.
+		return workload.Sample{Hashrate: megahash, Watts: int64(200 + 10*(rounds%2))}, true
+	})
+	expect.Equal(t, "readings at rest and at work", len(got["g1"]), 2)
 }

@@ -1,10 +1,13 @@
 package leader
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -151,5 +154,34 @@ func TestOwedJobsAreSeatedAnew(t *testing.T) {
 	rounds.Done(state.Result{Refused: []state.Refusal{{Job: id}}}, nil)
 	if !c.insert(&rounds) || c.phase(id) != workload.Active {
 		t.Errorf("a job that is owed devices is %s", c.phase(id))
+	}
+}
+
+func TestAFrozenClusterStillStopsWhatABanForbids(t *testing.T) {
+	const ban = "---\n{kind: Calendar, name: ban, forbids: [mine]}\n"
+	c := ready(t, 1)
+	var rounds Rounds
+	c.carryOut(&rounds, c.decide())
+	c.write(2, policy+ban)
+	expect.Equal(t, "stops without a round or a freeze", c.carryOut(&rounds, nil), false)
+	c.write(3, policy+ban+"---\n"+frozenBy("stop"))
+	c.carryOut(&rounds, nil)
+	expect.Equal(t, "order", c.s.Devices.At("n1/0").Assigned.Kind, workload.Parked)
+	for _, v := range []*state.View{c.s.View(), currentView(t)} {
+		r, err := DecideBy(planner.Rule{}, v, nil, at(0))
+		expect.NoError(t, err)
+		expect.Equal(t, "a replay decides", r != nil, false)
+	}
+}
+
+func TestARoundWithoutMovesLeavesItsOpenings(t *testing.T) {
+	c := ready(t, 1)
+	r := c.decide()
+	for _, baseline := range []ledger.Baseline{{}, {AllMining: 1}} {
+		var rounds Rounds
+		if command, due := rounds.Enact(r, &state.Plan{Baseline: &baseline}, false, c.s.View(), at(0)); due {
+			rounds.Done(c.do(command), nil)
+		}
+		expect.Equal(t, fmt.Sprint("jobs must wait with the baseline ", baseline), rounds.Hurry(), false)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
@@ -166,4 +167,44 @@ func TestLastWords(t *testing.T) {
 	if got = FinalProgress("n1", p, now); got.Save.Step != 8 || got.Save.Node != "n1" || got.Save.At != noon.Add(-2*time.Minute) || got.SaveMs != 40 {
 		t.Errorf("saved two seconds ago: %+v, %+v", got, got.Save)
 	}
+}
+
+func TestWhichSecondReportIsANewCheckpoint(t *testing.T) {
+	type save = checkpoint.Saved
+	v, _, _ := runningJob(t, workload.Spec{})
+	for name, c := range map[string]struct {
+		second        save
+		atOnce, later int
+	}{
+		"the same, delayed":          {second: save{AtMs: saveToleranceMillis}},
+		"the same as an answer":      {second: save{AtMs: 2, Answer: true}},
+		"a second later":             {second: save{AtMs: 1 + saveToleranceMillis}, later: 1},
+		"another step":               {second: save{AtMs: 2, Step: 1, Answer: true}, later: 1},
+		"another path":               {second: save{AtMs: 2, Path: "p"}, later: 1},
+		"another part":               {second: save{AtMs: 1, Share: checkpoint.Share{Parts: 2, Held: []int{0}}}, later: 1},
+		"an answer that others need": {second: save{AtMs: 1, Share: checkpoint.Share{Parts: 2}, Answer: true}, atOnce: 1},
+	} {
+		var s Saves
+		report := func(saved save) []state.JobSave {
+			s.Take("n", Run{Job: 1, Attempt: 1, Progress: &checkpoint.Progress{Saved: &saved}}, at(0))
+			return s.Due(v, at(0))
+		}
+		report(save{AtMs: 1})
+		expect.Equal(t, name+": at once", len(report(c.second)), c.atOnce)
+		later := s.Due(v, at(saveEvery))
+		expect.Equal(t, name+": later", len(later), c.later)
+		for _, logged := range later {
+			expect.Equal(t, name+": an answer", logged.Answer, false)
+		}
+	}
+}
+
+func TestOlderServersHearNothingOfACheckpointsParts(t *testing.T) {
+	v, _, _ := runningJob(t, workload.Spec{})
+	v.Schema = state.Version11
+	var s Saves
+	r := saved(1, 1, 5, 0)
+	r.Progress.Saved.Parts = 2
+	s.Take("n", r, at(0))
+	expect.Equal(t, "parts", s.Due(v, at(0))[0].Parts, 0)
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/sluice-project/sluice/test/expect"
 )
 
 func TestTheMeanIsExactAndDoesNotOverflow(t *testing.T) {
@@ -82,4 +84,18 @@ func TestALevelWaitsForTheWarmUpAndIgnoresNoise(t *testing.T) {
 			t.Errorf("seed %d: got %v after a board failed, want 67000", seed, level)
 		}
 	}
+}
+
+func TestARestartedTrackerForgetsItsSamples(t *testing.T) {
+	var watts tracker
+	watts.add(100, 100)
+	booked := watts.restart(300)
+	for range firstWindow {
+		booked = watts.add(310, booked)
+	}
+	expect.Equal(t, "the mean since", booked, 310)
+	for range maxMissing {
+		booked = watts.followWatts(0, watts.followWatts(310, booked))
+	}
+	expect.Equal(t, "after single gaps", booked, 310)
 }

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -85,4 +86,20 @@ func TestAFewLikeStartsAreFollowedToTheirEnd(t *testing.T) {
 		expect.Equal(t, name, got, want)
 		expect.Equal(t, name+": still followed", len(r.warmups.starts), 0)
 	}
+}
+
+func TestOnlyRecentStartsMakeAWarmup(t *testing.T) {
+	w := warmups{recent: map[market.WarmupKey][]time.Duration{{}: slices.Repeat([]time.Duration{time.Minute}, maxStarts)}}
+	w.finish(startWith(0, 100, 100, 100), nil)
+	w.finish(startWith(0, 100, 100, 100), nil)
+	got, changed := w.finish(startWith(0, 100, 100, 100), nil)
+	expect.Equal(t, "the median of five", got.Duration, 10*time.Second)
+	expect.Equal(t, "news", changed, true)
+}
+
+func TestAStartIsGivenUpWithItsOrderOrAfterTooLong(t *testing.T) {
+	s := start{since: noon}
+	expect.Equal(t, "a deleted device", s.continues(nil, noon), false)
+	expect.Equal(t, "a new order", s.continues(&state.Device{Since: noon + 1}, noon+1), false)
+	expect.Equal(t, "a broken device", s.continues(&state.Device{Since: noon}, noon.Add(maxWarmup)), false)
 }
