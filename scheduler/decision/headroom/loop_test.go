@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 )
 
 var seeds = flag.Uint64("seeds", 2, "how often each steady load is played")
@@ -214,4 +215,62 @@ func TestJobsComeFirstBehindATransformer(t *testing.T) {
 			t.Errorf("%d W: shares %v, want %v", bound, got, want)
 		}
 	}
+}
+
+// boundAfter gives a loop a draw and a reading, under a limit of 100 kW.
+func (l *loop) boundAfter(s int, draw, reading int64) int64 {
+	l.AddDraw(second(s), draw)
+	l.AddReading(second(s), reading)
+	return l.update(second(s), 100_000)
+}
+
+func TestARiseWithinTheLimitCountsOnceNoReportCanExplainIt(t *testing.T) {
+	l := newLoop(&config.Meter{Measures: config.MeasuresImport}, second(0))
+	l.boundAfter(0, 0, 1000)
+	for _, s := range []int{10, 25, 39} {
+		expect.Equal(t, fmt.Sprint("at second ", s), l.boundAfter(s, 0, 5000), 99_000)
+	}
+	expect.Equal(t, "30 s after the rise", l.boundAfter(40, 0, 5000), 95_000)
+}
+
+func TestTheBoundRisesOnlyAfterAWholeDelayOfReadings(t *testing.T) {
+	l := newLoop(&config.Meter{Measures: config.MeasuresImport}, second(0))
+	for _, first := range []int{0, 100} { // The meter is silent in between.
+		l.resume(100_000, 50_000, 0)
+		expect.Equal(t, "the first reading", l.boundAfter(first, 0, 1000), 50_000)
+		expect.Equal(t, "14 s later", l.boundAfter(first+14, 0, 1000), 50_000)
+		expect.Equal(t, "15 s later", l.boundAfter(first+15, 0, 1000), 99_000)
+	}
+}
+
+func TestEachShedHasItsOwnOldReadings(t *testing.T) {
+	l := newLoop(&config.Meter{Measures: config.MeasuresImport}, second(0))
+	l.boundAfter(0, 90_000, 100_000)
+	l.boundAfter(1, 90_000, 100_000)
+	expect.Equal(t, "a step of 20 kW", l.boundAfter(2, 90_000, 120_000), 70_000)
+	expect.Equal(t, "half of the shed shows", l.boundAfter(3, 70_000, 110_000), 70_000)
+	l.update(second(4), 100_000)
+	expect.Equal(t, "the same again", l.boundAfter(5, 70_000, 110_000), 70_000)
+}
+
+func TestASmallFallOfNoisyLoadsMustLastFiveMinutes(t *testing.T) {
+	l := newLoop(&config.Meter{Measures: config.MeasuresImport}, second(0))
+	l.boundAfter(0, 0, 91_000)
+	for s := 1; s <= 300; s++ { // The readings waver by 100 W, so the margin is 300 workload.
+		expect.Equal(t, fmt.Sprint("at second ", s), l.boundAfter(s, 0, int64(90_000-s%2*100)), 9000)
+	}
+	expect.Equal(t, "then", l.boundAfter(301, 0, 89_900), 9700)
+}
+
+func TestTheReasonNamesWhatSetsTheBound(t *testing.T) {
+	l := newLoop(&config.Meter{Measures: config.MeasuresSolar, OtherPeak: new(int64(300))}, second(0))
+	expect.Equal(t, "unheard", l.reason(second(0), 9), "the meter is silent, other loads may draw 300 W, and 9 W may come from the grid")
+	l.AddReading(second(0), 700)
+	expect.Equal(t, "heard", l.reason(second(0), 9), "the site generates 700 W, and 9 W may come from the grid")
+}
+
+func TestAMeterThatNeverSpeaksLeavesTheWholeLimitAfterTheStaleTime(t *testing.T) {
+	l := newLoop(&config.Meter{Measures: config.MeasuresImport}, second(0))
+	expect.Equal(t, "at the stale time", l.update(second(30), 9000), none)
+	expect.Equal(t, "after it", l.update(second(31), 9000), 9000)
 }

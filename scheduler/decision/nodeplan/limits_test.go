@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -35,4 +36,15 @@ func TestAnOrderKeepsToItsTenantsLimits(t *testing.T) {
 			t.Errorf("%s: got %d bytes of memory and the disk limit %+v, want %d and %+v", name, memory, order.Disk, c.memory, c.disk)
 		}
 	}
+}
+
+func TestALimitOnProcessorsBindsJobsButNoGuest(t *testing.T) {
+	v := busyNodes(t, `{kind: Tenant, name: red, limits: {cpus: 2}}`)
+	spec := &v.Jobs.Ref(1).Spec
+	spec.Run.Memory.Amount = 1 << 30
+	run := planFor(v, "n2").Assignments[0].Train.Spec.Run
+	expect.Equal(t, "a job's processors", run.CPUs, v.Rules().WrittenLimits("red").CPUs)
+	expect.Equal(t, "its memory", run.Memory, spec.Run.Memory)
+	spec.Replica = &workload.Replica{Lend: &workload.Lend{}}
+	expect.Equal(t, "a guest's processors", planFor(v, "n2").Assignments[0].Train.Spec.Run.CPUs, workload.HostShare{})
 }

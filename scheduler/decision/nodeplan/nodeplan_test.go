@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -287,5 +288,38 @@ func TestOrdersNameTheAccount(t *testing.T) {
 		if got := [2]string{train.Account, fmt.Sprint(train.Root)}; got != want {
 			t.Errorf("%s: %v, want %v", users, got, want)
 		}
+	}
+}
+
+func TestANodeLearnsOnlyOfItsOwnWallets(t *testing.T) {
+	v := busyNodes(t)
+	cluster := v.Policy.Cluster()
+	cluster.Payout = &config.Payout{Key: "k"}
+	v.Policy = v.Policy.With(config.Edit{Put: &config.Document{Kind: config.KindCluster, Name: config.ClusterName, Cluster: &cluster}})
+	v.Devices.Ref("n1/1").Assigned = v.Devices.At("n1/0").Assigned
+	expect.Equal(t, "two miners", planFor(v, "n1").Payouts, &workload.Payouts{Key: "k", Terms: []workload.PayoutTerms{v.Policy.PayoutTerms("w")}})
+	expect.Equal(t, "a job", planFor(v, "n2").Payouts, &workload.Payouts{Key: "k"})
+}
+
+func TestAPlanNamesTheJobsOfRemovedTenants(t *testing.T) {
+	v := busyNodes(t)
+	v.Removed = map[workload.TenantName]state.Removal{"red": {NextJob: 7}}
+	expect.Equal(t, "removed", planFor(v, "n1").Removed, map[workload.TenantName]workload.JobID{"red": 7})
+}
+
+// leaveAsFound turns n1/1 into an ASIC that no miner of the policy can drive. It may draw 300 workload.
+func leaveAsFound(v *state.View) *state.Device {
+	d := v.Devices.Ref("n1/1")
+	d.Kind, d.Sim, d.Driver, d.Reason.Code = workload.ASIC, false, "cgminer", workload.CodeNoProfile
+	return d
+}
+
+func TestAParkedDeviceRestsOnlyByADecision(t *testing.T) {
+	v := busyNodes(t)
+	d := leaveAsFound(v)
+	for code, want := range map[workload.Code][2]bool{workload.CodeNew: {}, workload.CodeNoProfile: {true, false}, workload.CodeCap: {false, true}} {
+		d.Reason.Code = code
+		a := planFor(v, "n1").Assignments[1]
+		expect.Equal(t, string(code)+": as found and resting", [2]bool{a.AsFound, a.Rests}, want)
 	}
 }

@@ -1,6 +1,7 @@
 package nodeplan
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -176,5 +178,71 @@ func TestWorkWithoutALoanGivesWayToACap(t *testing.T) {
 	o.do(state.Command{Actor: "ann", Service: &state.ServiceApplied{Spec: spec}})
 	if got := o.plan("n2").Guest; len(got.Evict) == 0 || !slices.Equal(got.Evict, got.Closed) || got.Grace == 0 {
 		t.Errorf("with a Service: got %+v, want an eviction with a grace in each call", got)
+	}
+}
+
+func TestABanOnPoolsSparesOnlyNodesThatMineSolo(t *testing.T) {
+	v := busyNodes(t, `{kind: Calendar, name: b, forbids: [pool]}`)
+	want := []workload.Window{{From: v.At, Until: v.At + BanHorizon, Name: "b"}}
+	expect.Equal(t, "at a pool", planFor(v, "n1").Bans, want)
+	v.Policy.Pool("p").Scheme = config.SchemeSOLO
+	expect.Equal(t, "solo", planFor(v, "n1").Bans, nil)
+	mixed := []workload.Assignment{{Mine: &workload.MineOrder{Coin: "other"}}, {Mine: &workload.MineOrder{Coin: "KAS"}}}
+	expect.Equal(t, "beside another coin", NewOutlook(v, v.At).bansOn("north", mixed), want)
+	leaveAsFound(v)
+	expect.Equal(t, "beside an ASIC with its own pool", planFor(v, "n1").Bans, want)
+	expect.Equal(t, "at an unknown site", NewOutlook(v, v.At).Bans("south"), nil)
+}
+
+// callTo is a call that begins an hour after busyNodes' time.
+func callTo(watts int) string {
+	return fmt.Sprintf(`{kind: Calendar, name: call, site: north, reduce: {to: %dW}, dates: ["2026-01-15 14:00-15:00"]}`, watts)
+}
+
+// The job draws 600 W, the miner 200 W, and a device at rest 20 workload.
+func TestWhatANodeMayDrawInACall(t *testing.T) {
+	var v *state.View
+	serve := func() { v.Jobs.Ref(1).Spec.Replica = &workload.Replica{} }
+	for name, c := range map[string]struct {
+		limit  int
+		change func()
+		node   workload.NodeID
+		want   []int64
+	}{
+		"all just fits":           {820, func() {}, "n1", nil},
+		"a job never yields":      {0, func() {}, "n2", []int64{600}},
+		"a replica with room":     {740, serve, "n2", []int64{600}},
+		"a replica without":       {0, serve, "n2", []int64{0}},
+		"an ASIC as found yields": {890, func() { leaveAsFound(v) }, "n1", []int64{250}},
+		"one that defies cannot":  {1020, func() { leaveAsFound(v).Defies = workload.Defiance{Cause: workload.NoAnswer, Watts: 300} }, "n1", []int64{100}},
+		"another site's draw":     {740, func() { v.Devices.Ref("n2/0").Site = "south" }, "n1", nil},
+		"an offline device":       {740, func() { v.Devices.Ref("n2/0").Use.Kind = workload.Offline }, "n1", nil},
+		"nothing mines":           {0, func() { v.Devices.Ref("n1/0").Assigned.Kind = workload.Parked }, "n1", nil},
+	} {
+		v = busyNodes(t, callTo(c.limit))
+		c.change()
+		var got []int64
+		for _, limit := range planFor(v, c.node).Caps {
+			got = append(got, limit.Watts)
+		}
+		expect.Equal(t, name, got, c.want)
+	}
+}
+
+func TestAdjacentCapsWithTheSameShareAreJoined(t *testing.T) {
+	const next = `{kind: Calendar, name: next, site: north, reduce: {to: %dW}, dates: ["2026-01-15 15:00-16:00"]}`
+	for watts, hours := range map[int]int64{740: 2, 700: 1} {
+		first := planFor(busyNodes(t, callTo(740), fmt.Sprintf(next, watts)), "n1").Caps[0]
+		expect.Equal(t, fmt.Sprint("followed by ", watts), first.Millis(), hours*workload.HourMillis)
+	}
+}
+
+func TestANodeKeepsARacksCapOnlyIfAllItsDevicesStandThere(t *testing.T) {
+	v := busyNodes(t, `{kind: Override, name: o, scope: {site: north, hall: h, rack: r}, power: {to: 1W}, reason: r}`,
+		`{kind: Override, name: all, power: {to: 9kW}, reason: r}`)
+	for i, id := range []workload.DeviceID{"n1/1", "n1/0"} {
+		v.Devices.Ref(id).Hall, v.Devices.Ref(id).Rack = "h", "r"
+		_, whole := NewOutlook(v, v.At).rackOf(v.Nodes.At("n1"))
+		expect.Equal(t, fmt.Sprint(i+1, " of 2 devices"), whole, i == 1)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -53,4 +54,14 @@ func TestASlowHallHoldsNoOtherBack(t *testing.T) {
 	if fast := started(ramps, loads, func(n int) bool { return n == 0 }); fast < 240_000 {
 		t.Errorf("the hall without a ramp of its own starts %d W a minute, of the 280 kW that are left", fast)
 	}
+}
+
+func TestGroupsTakeTurnsOnlyUnderALimitTooLowForAll(t *testing.T) {
+	load := workload.Load{Watts: 200, Largest: 100, PUE: workload.One}
+	groups := groupsOf([][]int{{0, 1}, {0}, {2}, nil, {0}}, []workload.Load{load, load, load, load, {}})
+	expect.Equal(t, "with room for one device each", len(mergeGroups([]int64{200, 900, 900}, groups)), 3)
+	expect.Equal(t, "with less", mergeGroups([]int64{199, 900, 900}, groups), []group{
+		{under: []int{2}, nodes: []int{2}, watts: 200, largest: 100},
+		{under: []int{0, 1}, nodes: []int{0, 1}, watts: 400, largest: 100},
+	})
 }

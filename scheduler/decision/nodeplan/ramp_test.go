@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -46,4 +47,23 @@ func TestASiteSharesItsRamp(t *testing.T) {
 			t.Errorf("%d nodes%s after an upgrade: got a ramp %t and a warning %t, want %t and %t", c.nodes, c.ramp, ramped, named, want, byDefault)
 		}
 	}
+}
+
+func TestANodesLoadCountsUnknownModelsAndItsWarmestHall(t *testing.T) {
+	v := busyNodes(t, `{kind: Site, name: south, zone: UTC, power: {halls: [{name: warm, cooling: {pue: 1.5}}]}}`)
+	d := v.Devices.Ref("n1/1")
+	v.Nodes.Ref("n1").Site, d.Hall, d.Model, d.Sim = "south", "warm", "new", false
+	most := workload.GPU.MaxWatts()
+	expect.Equal(t, "load", RampsOf(v, "south")["n1"].load, workload.Load{Watts: 200 + most, Largest: most, PUE: 1_500_000})
+}
+
+func TestANodesRampFollowsDevicesThatAreNewerThanTheOutlook(t *testing.T) {
+	v := busyNodes(t)
+	v.Policy.Site("north").Power.Ramp = 200
+	o, node := NewOutlook(v, v.At), v.Nodes.Ref("n1")
+	devices := node.Devices
+	node.Devices = nil
+	expect.Equal(t, "the step without devices", o.ramp(v, *node).Step, 0)
+	node.Devices = devices
+	expect.Equal(t, "the step with them", o.ramp(v, *node).Step, 200)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -96,4 +97,32 @@ func TestNoAttemptIsGivenUpWithinItsLease(t *testing.T) {
 			t.Errorf("lease %s: after %s of silence %d attempts are given up, an instant later %d; want 0 and 1", lease, silent, after(silent), after(silent+1))
 		}
 	}
+}
+
+func TestOnlyALargeFleetIsPaced(t *testing.T) {
+	expect.Equal(t, "small", Pace(largeFleet-1), 0)
+	expect.Equal(t, "large", Pace(largeFleet), 4*time.Second)
+}
+
+func TestSuspectsAreNamedOnceAndInOrder(t *testing.T) {
+	v, ids := state.New(), []workload.NodeID{"a", "b", "c", "d", "e", "f", "g"}
+	for _, id := range slices.Backward(ids) {
+		v.Nodes.Put(id, state.Node{Silent: id == "a"})
+	}
+	expect.Equal(t, "suspects", Suspect(v, func(workload.NodeID) (time.Duration, bool) { return time.Hour, true }), ids[1:])
+}
+
+func TestOnlyAnOpenRankOnASilentNodeExpires(t *testing.T) {
+	v := busyNodes(t)
+	expired := func() int {
+		return len(Expired(v, func(workload.NodeID) (time.Duration, bool) { return PlanLife, true }))
+	}
+	expect.Equal(t, "before the log knows of the silence", expired(), 0)
+	v.Nodes.Ref("n2").Silent = true
+	expect.Equal(t, "after that", expired(), 1)
+	a := &v.Jobs.Ref(1).Attempts[0]
+	a.Phase = workload.Lost
+	expect.Equal(t, "once it is lost", expired(), 0)
+	a.Phase, a.Done = workload.Stopping, []bool{true, true}
+	expect.Equal(t, "ranks that have ended", expired(), 0)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -82,4 +83,18 @@ func TestMinersRestOnWhileAGangWaits(t *testing.T) {
 	if got, news := Turns(o.s.View(), "north", o.s.At, 1500); !news || got.Start != nil || got.Rest <= first.Rest {
 		t.Errorf("got %+v (news: %t), want no start and a rest beyond %d", got, news, first.Rest)
 	}
+}
+
+func TestMinersRestUntilTheRampHasRoomAfterTheLastGang(t *testing.T) {
+	v := busyNodes(t)
+	v.Policy.Site("north").Power.Ramp, v.Jobs.Ref(1).Attempts[0].Phase = 1000, workload.Reserved
+	_, news := Turns(v, "north", v.At, 0)
+	expect.Equal(t, "news without a queue", news, false)
+	gang := []workload.AttemptID{{Job: 1, Attempt: 1}}
+	v.Lines = map[workload.SiteName]state.RampQueue{"north": {Waiting: gang, Paid: v.At}}
+	before, after := workload.RampGap(1000, 600)
+	miners, _ := workload.RampGap(1000, rampStates(v, "north", 0)[0].step)
+	paid := v.At + before + after
+	got, _ := Turns(v, "north", v.At+before, 0)
+	expect.Equal(t, "at the gang's turn", got, state.RampStarts{Site: "north", Start: gang, Paid: paid, Rest: paid + miners})
 }

@@ -1,0 +1,44 @@
+package nodeplan
+
+import (
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
+)
+
+func TestAnUpgradedClusterKeepsOldBehavioursForOldKindsOfJobs(t *testing.T) {
+	for name, c := range map[string]struct {
+		spec   workload.Spec
+		kept   []legacy.Behaviour
+		ending int
+	}{
+		"a command":     {workload.Spec{}, legacy.OnNodes, 0},
+		"a script":      {workload.Spec{Run: workload.Run{Script: "x"}}, legacy.OnNodes, 1},
+		"uploaded code": {workload.Spec{Run: workload.Run{Code: "x"}}, nil, 0},
+		"a replica":     {workload.Spec{Replica: &workload.Replica{}}, nil, 1},
+	} {
+		v := busyNodes(t)
+		j := v.Jobs.Ref(1)
+		v.Upgrade.From, j.Spec = state.Version10, c.spec
+		expect.Equal(t, name, planFor(v, "n2").Assignments[0].Train.Legacy, c.kept)
+		j.Phase, v.Devices.Ref("n2/0").Leaving = workload.Cancelled, 1
+		expect.Equal(t, name+": ending after a cancel", len(planFor(v, "n2").Ending), c.ending)
+	}
+}
+
+func TestAJobsOrderCarriesItsFolderAndPowerCap(t *testing.T) {
+	v := busyNodes(t)
+	j := v.Jobs.Ref(1)
+	j.Folder, j.FolderNodes, v.Devices.Ref("n2/0").Work.PowerCap = true, []workload.NodeID{"n1"}, 250
+	order := func() *workload.TrainOrder { return planFor(v, "n2").Assignments[0].Train }
+	expect.Equal(t, "folder from", order().FolderFrom, j.FolderNodes)
+	expect.Equal(t, "watts", order().Watts, 250)
+	expect.Equal(t, "a command has no ranks", order().NoRanks, false)
+	j.Spec.Run.Code = "x"
+	expect.Equal(t, "uploaded code has none", order().NoRanks, true)
+	v.Founded = state.Version12
+	expect.Equal(t, "the same in an older cluster", order().NoRanks, false)
+}
