@@ -109,3 +109,24 @@ func TestASpanEndsWhenItsBoundsChangeOrItsPlaceGoes(t *testing.T) {
 	r.Look(noon+4, day, nil, nil)
 	expect.Equal(t, "spans", len(r.Take(false)), 3)
 }
+
+func TestAProofLeavesOutTheFiguresThatItLacks(t *testing.T) {
+	const first, second = "during,2028-02-29T12:00:00Z,2028-02-29T12:00:00Z,1800,", "during,2028-02-29T12:30:00Z,2028-02-29T12:30:00Z,1800,"
+	origin, call := Origin{Orders: make([]audit.Entry, 2)}, stepAt(Called, 0, 400)
+	call.Due = noon
+	wantLines(t, hourOf(t, drew(3600, 900), call), origin, "!drawn_wh", "!outside_s", "!overdue_s", "!undrawn_wh", "!reached_after_s")
+	wantLines(t, hourOf(t, drew(7200, 0), call), origin, "baseline_w,0,", "undrawn_wh,0,", "reached_after_s,0,")
+
+	pause := stepAt(Called, 1800, 0)
+	pause.Ends = true
+	paused := hourOf(t, drew(3600, 900, 3600, 400), call, pause)
+	wantLines(t, paused, origin, "undrawn_wh,250,", second+"0,,400,400,400,200,0,0,,,devices,")
+
+	spans := drew(5400, 400)
+	spans[0].Rise = 70
+	ramp := hourOf(t, spans, stepAt(Rise, 0, 70))
+	wantLines(t, ramp, origin, "!reached_after_s", "!baseline_w",
+		"part,from_utc,from_local,seconds,unknown_s,bound_w,mean_w,lowest_w,highest_w,wh,estimated_wh,mining_wh,outside_s,undrawn_wh,source,"+
+			"bound_w_per_min,steepest_w_per_min,",
+		first+"0,,400,400,400,200,0,0,0,,devices,70,70,", second+"1800,,,,,,,,,,,70,,")
+}

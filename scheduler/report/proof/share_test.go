@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/audit"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -47,5 +48,33 @@ func TestAShareIsProvenByTheDevicesThatWork(t *testing.T) {
 		if got := strings.Join(last, ","); report.Verdict() != c.verdict || got != c.row {
 			t.Errorf("%s: %s with the row %s", c.looks, report.Verdict(), got)
 		}
+	}
+}
+
+func TestACensusCountsTheDevicesOfItsTargetsTotal(t *testing.T) {
+	device := func(site workload.SiteName, kind workload.DeviceKind, use workload.UseKind) *state.Device {
+		return &state.Device{Device: workload.Device{Kind: kind, Health: workload.Healthy}, Site: site, Use: workload.Use{Kind: use}}
+	}
+	all := []*state.Device{
+		device("north", workload.ASIC, workload.Mining), device("south", workload.GPU, workload.Mining),
+		device("north", workload.GPU, workload.Mining), device("north", workload.GPU, workload.Training), device("north", workload.GPU, workload.Parked),
+	}
+	for name, c := range map[string]struct {
+		target           config.Target
+		devices          []*state.Device
+		serving, counted int64
+	}{
+		"GPUs by default":      {config.Target{Use: "mining"}, all, 1, 3},
+		"active ones":          {config.Target{Use: "mining", Of: config.OfActive}, all, 1, 2},
+		"all devices":          {config.Target{Use: "mining", Total: config.TotalDevices}, all, 2, 4},
+		"ASICs":                {config.Target{Use: "mining", Total: config.TotalASICs}, all, 1, 1},
+		"jobs without any GPU": {config.Target{Use: "training"}, all[:1], 0, 0},
+	} {
+		c.target.Scope = &config.Scope{Site: "north"}
+		census := Census{Target: &c.target}
+		for _, d := range c.devices {
+			census.Add(d)
+		}
+		expect.Equal(t, name, census.Count(), state.Count{Serving: c.serving, Counted: c.counted})
 	}
 }

@@ -91,3 +91,29 @@ func TestBalancesOfAPeriod(t *testing.T) {
 		{Pool: "q", Coin: "BTC", Opening: 7, Closing: 7},
 	})
 }
+
+func TestTheReceiptMostLikeALostWithdrawalIsInDoubt(t *testing.T) {
+	for name, c := range map[string]struct {
+		hour    int
+		nanos   []int64
+		doubted []int64
+	}{
+		"a fifth is missing":     {51, []int64{800}, []int64{800}},
+		"the nearer of two":      {51, []int64{800, 900}, []int64{900}},
+		"too little or too much": {51, []int64{799, 1001}, nil},
+		"too early":              {25, []int64{900}, nil},
+		"it has arrived":         {51, []int64{900, 1000}, nil},
+	} {
+		reports := []Entry{payment(50, ledger.Withdrawn, 1000, "p", "")}
+		for _, nano := range c.nanos {
+			reports = append(reports, payment(c.hour, ledger.Paid, nano, "", ""))
+		}
+		var got []int64
+		for _, e := range Settle(reports) {
+			if e.Doubt == NearbyDeparture {
+				got = append(got, e.Nano)
+			}
+		}
+		expect.Equal(t, name, got, c.doubted)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -54,4 +55,11 @@ func BenchmarkSettle(b *testing.B) {
 			}
 		})
 	}
+}
+
+func TestAPayoutWithATimeSettlesNoLaterCredit(t *testing.T) {
+	payout := payment(1, ledger.Paid, 10, "p", "tx")
+	payout.Fee = 1
+	got := Settle([]Entry{payout, payment(2, ledger.Credited, 10, "p", "")})[0].Change
+	expect.Equal(t, "the payout", got, Figures{PaidOut: 10, Uncredited: 10, Income: 10, PoolFee: 1})
 }
