@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -88,4 +89,18 @@ func TestAuthorityWithoutItsKey(t *testing.T) {
 	if _, err := again.Issue(req.CSR, Agent, "n1", nil, now); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestServersThatShareADirectoryDoNotDisturbEachOther(t *testing.T) {
+	ca := newCA(t, "c")
+	other, err := LoadCA(ca.dir)
+	expect.NoError(t, err)
+	next, key, err := ca.Next(time.Now())
+	expect.NoError(t, err)
+	expect.NoError(t, ca.Follow(next, key))
+	expect.NoError(t, other.Restore())
+	_, err = LoadCA(ca.dir) // The old key would not fit.
+	expect.NoError(t, err)
+	expect.NoError(t, ca.DropKey())
+	expect.NoError(t, other.DropKey())
 }

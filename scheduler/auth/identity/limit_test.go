@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/tap"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -151,5 +152,36 @@ func TestAddressOf(t *testing.T) {
 	}
 	if AddressOf(nil) != "" {
 		t.Error("nobody has an address")
+	}
+}
+
+func TestWhoPassesOnceStrangersHaveUsedUpTheirAddress(t *testing.T) {
+	token, store := annsToken(t, 0)
+	g, stranger := &Guard{Tokens: store}, callFrom(t, overTLS(), "")
+	for range addressLimit.Open {
+		_, err := g.Take("", CallerAddress(stranger))
+		expect.NoError(t, err)
+	}
+	wrong := tap.Info{Header: metadata.Pairs("authorization", "Bearer "+withAnotherSecret(token))}
+	for name, c := range map[string]struct {
+		ctx    context.Context
+		info   tap.Info
+		passes bool
+	}{
+		"a wrong secret":         {stranger, wrong, false},
+		"one with a certificate": {callFrom(t, overTLS(&x509.Certificate{}), ""), wrong, false},
+		"a node that enrolls":    {stranger, tap.Info{FullMethodName: "/sluice.v1.AgentService/Enroll"}, true},
+		"a call without a peer":  {t.Context(), tap.Info{}, true},
+	} {
+		_, err := g.Tap(c.ctx, &c.info)
+		expect.Equal(t, name, err == nil, c.passes)
+	}
+}
+
+func TestALimitWithoutARateIgnoresTheClock(t *testing.T) {
+	var l Limits
+	for _, second := range []int64{2, 1} {
+		_, err := l.Take("a", Limit{Open: 2}, time.Unix(second, 0))
+		expect.NoError(t, err)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"crypto/x509"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/expect"
 )
 
 func TestSameName(t *testing.T) {
@@ -37,4 +39,8 @@ func TestAClockThatIsBehindKeepsNoNodeOut(t *testing.T) {
 			t.Errorf("a plan: %v", err)
 		}
 	}
+}
+
+func TestFoldingChangesExactlyTheCapitals(t *testing.T) {
+	expect.Equal(t, "folded", FoldName("AZ[9@az"), "az[9@az")
 }

@@ -1,11 +1,13 @@
 package identity
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -163,4 +165,119 @@ func TestAnOperatorClosesNoMonth(t *testing.T) {
 			t.Errorf("%+v has %v", c, roles)
 		}
 	}
+}
+
+func ann(role Role) Caller { return Caller{Name: "ann", TokenID: "t", Roles: []Role{role}} }
+
+// annIs requires bindings, and gives ann some such as "viewer", "user in red" (a tenant) or "operator at north" (a site).
+func annIs(roles ...string) config.Rules {
+	var docs []config.Document
+	for i, text := range roles {
+		b := &config.RoleBinding{Role: strings.Fields(text)[0], Subjects: []string{"ann"}}
+		if _, tenant, ok := strings.Cut(text, " in "); ok {
+			b.Scope = &config.Scope{Tenant: workload.TenantName(tenant)}
+		}
+		if _, site, ok := strings.Cut(text, " at "); ok {
+			b.Scope = &config.Scope{Site: workload.SiteName(site)}
+		}
+		docs = append(docs, config.Document{Kind: config.KindRoleBinding, Name: fmt.Sprint("b", i), RoleBinding: b})
+	}
+	return config.Rules{Set: config.NewSet(docs...), BindingsByDefault: true}
+}
+
+func optional(policy config.Rules) config.Rules { return config.Rules{Set: policy.Set} }
+
+func onlyInRed(c Caller) Caller {
+	c.Tenant = "red"
+	return c
+}
+
+func TestWhichRolesAndTenantsBindingsLeave(t *testing.T) {
+	login := Caller{Name: "ann", TokenID: "t", Login: true}
+	for name, c := range map[string]struct {
+		caller Caller
+		policy config.Rules
+		want   string
+	}{
+		"an admin's token needs none": {ann(Admin), annIs(), "[admin] []"},
+		"nor does one for metrics":    {ann(Metrics), annIs(), "[metrics] []"},
+		"a login always does":         {login, optional(annIs()), "[] []"},
+		"an admin keeps the books":    {login, annIs("admin", "viewer"), "[admin finance metrics operator submitter viewer] []"},
+		"several tenants":             {login, annIs("viewer in red", "viewer in blue", "finance in red"), "[viewer] [blue red]"},
+		"a token for her tenant":      {onlyInRed(ann(Submitter)), annIs("user in red", "user in blue"), "[submitter viewer] [red]"},
+		"a token for another":         {onlyInRed(ann(Submitter)), annIs("user in blue"), "[] [blue]"},
+		"an unbound token":            {Caller{Name: "ann", TokenID: "t", Roles: []Role{Finance, Operator}}, optional(annIs()), "[finance operator] []"},
+	} {
+		r := RightsOf(c.caller, c.policy)
+		expect.Equal(t, name, fmt.Sprint(r.Roles, r.Tenants), c.want)
+	}
+}
+
+func TestOnlyALoginsGroupsMatchAGroupsBinding(t *testing.T) {
+	for subject, want := range map[string]bool{"group:ops": true, "group:dev": false, "ops": false} {
+		c := Caller{Name: "ann", Groups: []string{"ops"}}
+		expect.Equal(t, subject+" and a token", c.isAmong([]string{subject}), false)
+		c.Login = true
+		expect.Equal(t, subject+" and a login", c.isAmong([]string{subject}), want)
+	}
+}
+
+func TestWhoControlsATenantsJobsAndSecrets(t *testing.T) {
+	type may struct{ own, others, asOperator, secrets bool }
+	lead, member := may{own: true, others: true, secrets: true}, may{own: true}
+	bob := Caller{Name: "bob", TokenID: "t", Roles: []Role{Submitter}}
+	for name, c := range map[string]struct {
+		caller Caller
+		policy config.Rules
+		want   may
+	}{
+		"an operator":                {ann(Operator), annIs("operator"), may{true, true, true, true}},
+		"an operator who leads":      {ann(Operator), annIs("operator", "admin in red"), lead},
+		"a lead":                     {ann(Submitter), annIs("admin in red", "user in red"), lead},
+		"with the tenant's token":    {onlyInRed(ann(Submitter)), annIs("admin in red"), lead},
+		"a member":                   {ann(Submitter), annIs("user in red"), member},
+		"a former member":            {ann(Submitter), annIs("user in blue"), may{}},
+		"so under optional bindings": {ann(Submitter), optional(annIs("user in blue")), member},
+		"the tenant has its people":  {ann(Submitter), optional(annIs("user in red", "viewer in red")), member},
+		"all tenants have":           {ann(Submitter), optional(annIs("user")), member},
+		"only a site has":            {bob, optional(annIs("operator at north")), may{own: true, secrets: true}},
+	} {
+		r := RightsOf(c.caller, c.policy)
+		own, others := Job{Tenant: "red", Owner: r.Name}, Job{Tenant: "red", Owner: "zoe"}
+		got := may{r.Can(Control, own), r.Can(Control, others), r.ActsAsOperator(others), r.CheckSecretAccess("red") == nil}
+		expect.Equal(t, name, got, c.want)
+		expect.Equal(t, name+": an operator for an own job", r.ActsAsOperator(own), false)
+	}
+}
+
+func TestARefusalNamesAJobsPeopleOnlyWithinItsTenant(t *testing.T) {
+	r := RightsOf(ann(Viewer), annIs("admin in red"))
+	expect.Equal(t, "another tenant's", workload.KindOf(r.Check(See, Job{Tenant: "blue"})), workload.NotFound)
+	expectMessage(t, r.Check(Read, Job{Tenant: "red", Owner: "zoe"}), "belongs to zoe: ann may not read")
+	err := r.Check(Control, Job{Tenant: "red"})
+	expectMessage(t, err, "ann may not act on it")
+	expect.Equal(t, "next step", workload.NextOf(err), "that is for the leads of tenant red and operators")
+}
+
+func TestAnUnscopedBindingsUsersCountInEveryTenant(t *testing.T) {
+	policy := annIs("user")
+	for d := range policy.OfKind(config.KindRoleBinding) {
+		d.RoleBinding.Users = []string{"shared"}
+	}
+	expect.NoError(t, RightsOf(ann(Submitter), policy).CheckSubmit("red", "shared"))
+}
+
+func TestNobodyBindsThemselvesAsAdmin(t *testing.T) {
+	operator := RightsOf(Caller{Name: "ann", TokenID: "t", Login: true}, annIs("operator")).Caller
+	expect.Equal(t, "kind", workload.KindOf(MayBind(operator, annIs("admin"))), workload.Denied)
+}
+
+func TestOperatorsOfAnOldClusterStillCloseMonths(t *testing.T) {
+	const closeMonth = "/sluice.v1.Operator/CloseMonth"
+	policy := annIs("operator")
+	policy.UpgradedFrom = 1
+	operator := RightsOf(ann(Operator), policy).Caller
+	expect.NoError(t, Authorize(closeMonth, operator))
+	expectMessage(t, Authorize("/sluice.v1.Operator/Reprice", operator), "requires the role finance")
+	expect.Equal(t, "with a tenant's token", RightsOf(onlyInRed(ann(Operator)), policy).UsesOperatorFinance(closeMonth), false)
 }

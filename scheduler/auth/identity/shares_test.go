@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -78,4 +79,21 @@ func TestACallWaitsOnlyForItsOwnShare(t *testing.T) {
 			t.Errorf("got %d shares in memory, want none", len(turns.shares))
 		}
 	})
+}
+
+func TestATenantWithoutLimitsIsNeverRefused(t *testing.T) {
+	for _, store := range []TokenStore{shelf{}, policyShelf{policy: config.NewSet()}} {
+		_, err := (&Guard{Tokens: store}).takeCall(Caller{Name: "ann", Tenant: "red"}, "/sluice.v1.Operator/SubmitJob", time.Now())
+		expect.NoError(t, err)
+	}
+}
+
+func TestAPersonWithoutATenantHasTheirOwnShare(t *testing.T) {
+	expect.Equal(t, "share", ann(Viewer).Share(), "ann")
+}
+
+func TestAnHourlyChangeLeavesNoCallOpen(t *testing.T) {
+	var l Limits
+	expect.NoError(t, l.spendHourly(ann(Submitter), "changes", 1, time.Now()))
+	expect.Equal(t, "open calls", l.buckets["ann changes"].open, 0)
 }

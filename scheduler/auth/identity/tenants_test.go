@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -98,4 +99,36 @@ func TestAStreamEndsWithItsRight(t *testing.T) {
 	if err := context.Cause(ctx); looks != 2 || status.Code(err) != codes.PermissionDenied {
 		t.Errorf("after %d looks: %v", looks, err)
 	}
+}
+
+func TestRightsAreDescribedInWords(t *testing.T) {
+	const fleet, jobs = "the view of the whole fleet", "jobs and secrets of tenant red"
+	for binding, want := range map[string][]string{
+		"finance":           {"the role finance", fleet},
+		"operator at north": {fleet, "overrides at site north"},
+		"admin in red":      {jobs, "the admin role of tenant red"},
+		"user in red":       {jobs},
+		"viewer in red":     {"the view of tenant red"},
+	} {
+		expect.Equal(t, binding, RightsOf(ann(Operator), annIs(binding)).Describe([]workload.TenantName{"red", "blue"}), want)
+	}
+	expect.Equal(t, "metrics", RightsOf(ann(Metrics), annIs("user")).Describe([]workload.TenantName{"red"}), []string{"the role metrics"})
+}
+
+func TestThePolicyNamesTheTenantsToSubmitFor(t *testing.T) {
+	for want, policy := range map[string]config.Rules{
+		"[default lab open]": bindings(t),
+		"[blue red]":         annIs("user in red", "user in blue", "admin in red", "viewer in green"),
+	} {
+		expect.Equal(t, "tenants", fmt.Sprint(RightsOf(ann(Submitter), policy).SubmitsFor(policy.Set)), want)
+	}
+}
+
+func TestTheFleetsFiguresNeedARole(t *testing.T) {
+	expect.NoError(t, ann(Viewer).CheckFleetAccess())
+	expectMessage(t, Caller{Name: "ann"}.CheckFleetAccess(), "has no permissions")
+}
+
+func TestATenantsViewerReadsItsAudit(t *testing.T) {
+	expect.NoError(t, Authorize("/sluice.v1.Operator/ListAudit", RightsOf(ann(Viewer), annIs("viewer in red")).Caller))
 }

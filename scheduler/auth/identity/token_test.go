@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -96,4 +97,42 @@ func FuzzParseBearer(f *testing.F) {
 			t.Fatalf("%q is read as %+v", s, p)
 		}
 	})
+}
+
+func TestEveryPartOfATokenIsChecked(t *testing.T) {
+	join, _, err := NewJoinToken(newCA(t, "c").Trust, Server, "", "ann", 0, 1)
+	expect.NoError(t, err)
+	text := join.Text()
+	wrong := []string{text + ".a", text[:len(text)-1] + "b"} // The letter b sets a bit of the padding.
+	for part := range strings.SplitSeq(text, ".") {
+		wrong = append(wrong, strings.Replace(text, part, "x", 1))
+	}
+	for _, token := range wrong {
+		_, err := ParseJoinToken(token)
+		expectMessage(t, err, "this is not a join token")
+	}
+	bearer, rec := NewLogin("ann", nil, 0, 1)
+	_, err = ParseBearer(strings.Replace(bearer, rec.ID, "x", 1))
+	expectMessage(t, err, "this is not a token")
+	_, err = ParseBearer(text)
+	expectMessage(t, err, "this is a join token")
+	_, err = ParseJoinToken(bearer)
+	expectMessage(t, err, "this is a person's token")
+}
+
+func TestALoginsTokenHasGroupsAndAnEndButNoRoles(t *testing.T) {
+	token, rec := NewLogin("ann", []string{"ops"}, 5, 9)
+	proof, err := ParseBearer(token)
+	expect.NoError(t, err)
+	expect.Equal(t, "record", rec, BearerRecord{
+		ID: proof.ID, HashSHA256: proof.Hash, Name: "ann", CreatedAt: 5, ExpiresAt: 9, Login: true, Groups: []string{"ops"},
+	})
+	expect.Equal(t, "its secret under another id", rec.Check(Proof{ID: newID(), Hash: proof.Hash}), false)
+}
+
+func TestATokensNameHasAtMost128Bytes(t *testing.T) {
+	for size, want := range map[int]bool{128: true, 129: false} {
+		_, _, err := NewBearer(strings.Repeat("a", size), []Role{Viewer}, 0)
+		expect.Equal(t, fmt.Sprint(size), err == nil, want)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -34,4 +35,13 @@ func TestOpensForItsContextAlone(t *testing.T) {
 		refused("an altered byte", key, "research/hf-token/7", changed)
 		refused("a part", key, "research/hf-token/7", sealed[:i])
 	}
+}
+
+func TestEachValueHasASaltOfItsOwn(t *testing.T) {
+	salt := func() []byte {
+		sealed, err := NewKey(make([]byte, 32)).Seal("", nil)
+		expect.NoError(t, err)
+		return sealed[1 : 1+saltSize]
+	}
+	expect.Equal(t, "equal salts", bytes.Equal(salt(), salt()), false)
 }
