@@ -1,10 +1,12 @@
 package watchdog
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload/mining"
 )
 
@@ -131,5 +133,61 @@ func TestABootingASICGetsTenMinutes(t *testing.T) {
 		if look.At != want {
 			t.Errorf("without a pool %t: got a fault after %s, want %s", noPool, look.At, want)
 		}
+	}
+}
+
+func TestSilenceCountsOnlyAfterTheWarmUp(t *testing.T) {
+	expect.Equal(t, "found after", newPlay().run(time.Hour, false, nil).when, 2*time.Minute)
+}
+
+func TestAMachineThatHashesHasBooted(t *testing.T) {
+	var w Watch
+	look := Look{Answered: true, Boots: true, Stats: mining.Stats{Hashrate: 1, Idle: true}}
+	w.Look(Rules{}, look)
+	look.At = time.Minute
+	fault, _ := w.Look(Rules{}, look)
+	expect.Equal(t, "fault", fault, PoolDown)
+}
+
+func TestNoHashrateIsNotALowOne(t *testing.T) {
+	for _, rate := range []int64{-1, 0} {
+		var w Watch
+		for at := time.Duration(0); at < 10*time.Minute; at += time.Minute {
+			fault, _ := w.Look(Rules{Nothing: time.Hour}, Look{At: at, Answered: true, Baseline: 100, Stats: mining.Stats{Hashrate: rate}})
+			expect.Equal(t, fmt.Sprint(rate, " after ", at), fault, None)
+		}
+	}
+}
+
+func TestWhatTheCountersOfSharesShow(t *testing.T) {
+	const fast = 1_000_000 // One unit of work is due each second.
+	type sample struct{ second, accepted, rejected, stale, work int64 }
+	for name, c := range map[string]struct {
+		baseline int64
+		samples  []sample
+		want     Fault
+	}{
+		"59 s without a share":    {fast, []sample{{}, {200, 1, 0, 0, 1}, {259, 1, 0, 0, 1}}, None},
+		"a minute without one":    {fast, []sample{{}, {200, 1, 0, 0, 1}, {260, 1, 0, 0, 1}}, Hung},
+		"11 refused meanwhile":    {fast, []sample{{}, {1, 1, 0, 0, 1}, {200, 1, 11, 0, 1}}, Hung},
+		"12 refused meanwhile":    {fast, []sample{{}, {1, 1, 0, 0, 1}, {200, 1, 12, 5, 1}}, Rejected},
+		"half of those late":      {fast, []sample{{}, {1, 1, 0, 0, 1}, {200, 1, 12, 6, 1}}, Stale},
+		"12 refused earlier":      {fast, []sample{{}, {1, 1, 12, 0, 1}, {200, 1, 12, 0, 1}}, Hung},
+		"shares of no known size": {fast, []sample{{}, {1, 1, 0, 0, 0}, {200, 1, 0, 0, 0}}, None},
+		"work without a share":    {fast, []sample{{}, {200, 0, 0, 0, 1}}, None},
+		"23 shares set no pace":   {0, []sample{{}, {10, 23, 0, 0, 23}, {200, 23, 0, 0, 23}}, None},
+		"24 shares do":            {0, []sample{{}, {10, 24, 0, 0, 24}, {200, 24, 0, 0, 24}}, Hung},
+		"but not in one instant":  {0, []sample{{}, {0, 24, 0, 0, 24}, {200, 24, 0, 0, 24}}, None},
+		"100 shares end a window": {0, []sample{{}, {1, 100, 0, 0, 0}, {2, 135, 15, 0, 0}}, Rejected},
+		"refusals count anew":     {0, []sample{{0, 0, 90, 0, 0}, {1, 0, 0, 0, 0}, {2, 0, 50, 0, 0}}, Rejected},
+		"late shares count anew":  {0, []sample{{0, 0, 0, 90, 0}, {1, 0, 0, 0, 0}, {2, 0, 0, 50, 0}}, Stale},
+	} {
+		var w Watch
+		var got Fault
+		for _, s := range c.samples {
+			stats := mining.Stats{Hashrate: fast, Accepted: s.accepted, Rejected: s.rejected, Stale: s.stale, Work: s.work}
+			got, _ = w.Look(Rules{}, Look{At: time.Duration(s.second) * time.Second, Answered: true, Baseline: c.baseline, Stats: stats})
+		}
+		expect.Equal(t, name, got, c.want)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -49,4 +50,9 @@ func TestAChildNamesNoOtherAddress(t *testing.T) {
 			t.Errorf("%s: %q", line, got)
 		}
 	}
+}
+
+func TestAShortOrderedWordExcusesNoWalletThatBeginsWithIt(t *testing.T) {
+	theirs := "kaspa:" + strings.Repeat("q", minAddressLen)
+	expect.Equal(t, "found", FindForeignAddress([]string{"miner", theirs}, []string{"miner", "--coin", "kaspa"}), theirs)
 }

@@ -1,11 +1,16 @@
 package payout
 
 import (
+	"crypto/ecdh"
 	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -131,4 +136,49 @@ func TestReadKeyRefuses(t *testing.T) {
 	if err := CheckKey("none"); err == nil || workload.NextOf(err) == "" {
 		t.Error(err)
 	}
+}
+
+func TestAnOrderNeedsItsCoinAndPasswordSignedAndPlainWords(t *testing.T) {
+	type order = workload.MineOrder
+	terms := []workload.PayoutTerms{{Coin: "BTC", Address: "ours", Endpoints: []string{"a", "b"}, Logins: []string{Login("a", "x")}}}
+	for name, c := range map[string]struct {
+		change func(*order)
+		want   string
+	}{
+		"as signed":               {func(*order) {}, ""},
+		"punctuation in a name":   {func(o *order) { o.Algorithm = "rx/0_a-b+c.d" }, ""},
+		"a long option":           {func(o *order) { o.Command[1] = "--a_very_long_name_of_an_option" }, ""},
+		"a file with a mode":      {func(o *order) { o.Command[1] = "miner.json:ro" }, ""},
+		"another coin":            {func(o *order) { o.Coin = "BCH" }, "would pay BCH"},
+		"another password":        {func(o *order) { o.Password = "c=LTC" }, "this password"},
+		"the password elsewhere":  {func(o *order) { o.Endpoints = []string{"a", "b"} }, "this password"},
+		"a wallet as algorithm":   {func(o *order) { o.Algorithm = strings.Repeat("q", minAddressLen) }, "as its algorithm"},
+		"a pipe in a pool's name": {func(o *order) { o.Pool = "a|b" }, "as its pool's name"},
+		"a variable":              {func(o *order) { o.Command[1] = "$USER" }, `has "$" in it`},
+	} {
+		o := order{Coin: "BTC", Wallet: "ours", Endpoints: []string{"a"}, Password: "x", Command: []string{"m", "-u", "{wallet.address}"}}
+		c.change(&o)
+		if got := ValidateOrder(terms, o); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyAnEd25519KeyInAPrivateKeyBlockIsRead(t *testing.T) {
+	other, err := ecdh.X25519().GenerateKey(rand.Reader)
+	expect.NoError(t, err)
+	for block, private := range map[string]any{"PRIVATE KEY": other, "CERTIFICATE": key(t)} {
+		der, err := x509.MarshalPKCS8PrivateKey(private)
+		expect.NoError(t, err)
+		_, err = ReadKey(pem.EncodeToMemory(&pem.Block{Type: block, Bytes: der}))
+		expect.Equal(t, block, workload.KindOf(err), workload.Invalid)
+	}
+}
+
+func TestNothingMayFollowAKeyOrASignature(t *testing.T) {
+	k := key(t)
+	expect.Equal(t, "key", workload.KindOf(CheckKey(Public(k)+"!")), workload.Invalid)
+	terms := Sign(k, workload.PayoutTerms{})
+	terms.Signature += "!"
+	expect.Equal(t, "signed", Signed(Public(k), terms), false)
 }

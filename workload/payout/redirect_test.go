@@ -29,3 +29,7 @@ func TestPlaceholdersHideNoText(t *testing.T) {
 func TestASignatureCoversTheLogins(t *testing.T) {
 	expect.Equal(t, "the same text", bytes.Equal(signedText(workload.PayoutTerms{Logins: []string{"a"}}), signedText(workload.PayoutTerms{})), false)
 }
+
+func TestAnArgumentMayBeginWithAPlaceholder(t *testing.T) {
+	expect.Equal(t, "text", withoutPlaceholders("{a}{b}c"), "\x00\x00c")
+}
