@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/sluice-project/sluice/test/expect"
@@ -111,5 +113,63 @@ func TestAPodFitsOnlyWhereItsVolumesAre(t *testing.T) {
 		fits, err := (&kubernetes{name: "n1", kubectl: scripted(answers, nil)}).Queue(t.Context(), 4)
 		expect.NoError(t, err)
 		expect.Equal(t, name, verdict(fits), c.want)
+	}
+}
+
+const gpuContainer = `{"resources":{"requests":{"nvidia.com/gpu":"1"}}}`
+
+func TestKubernetesIsAskedOnlyForUnfinishedPodsOfTheNodeOrOfNone(t *testing.T) {
+	selector := func(node string) string {
+		return url.QueryEscape("spec.nodeName=" + node + ",status.phase!=Succeeded,status.phase!=Failed")
+	}
+	k := &kubernetes{name: "n1", kubectl: scripted(map[string]string{"/nodes/": kubeNodeJSON, selector("n1"): "{}"}, new([]string))}
+	_, err := k.Inspect(t.Context())
+	expect.NoError(t, err)
+	k.kubectl = scripted(map[string]string{selector(""): "{}"}, new([]string)) // The node is known by now.
+	_, err = k.Queue(t.Context(), 4)
+	expect.NoError(t, err)
+}
+
+func TestAnUnreadableNodeHasNoQueueAndIsNotChanged(t *testing.T) {
+	k := kubernetesWith("<html>", "", nil)
+	_, err := k.Queue(t.Context(), 4)
+	expect.Equal(t, "Queue fails", err != nil, true)
+	expect.Equal(t, "Close fails", k.Close(t.Context()) != nil, true)
+}
+
+func TestWhichPodsAskForANodeWithTwoUsableGPUs(t *testing.T) {
+	node := strings.ReplaceAll(kubeNodeJSON, "NoSchedule", "PreferNoSchedule")
+	for name, c := range map[string]struct {
+		containers               int
+		metadata, selector, want string
+	}{
+		"two containers":  {2, "", "", "1x2"},
+		"three":           {3, "", "", "no"},
+		"deleted":         {1, `"deletionTimestamp":"now"`, "", "no"},
+		"a missing label": {1, "", `"zone":""`, "no"},
+	} {
+		containers := strings.Join(slices.Repeat([]string{gpuContainer}, c.containers), ",")
+		text := fmt.Sprintf(`{"metadata":{%s},"spec":{"nodeSelector":{%s},"containers":[%s]}}`, c.metadata, c.selector, containers)
+		fits, err := kubernetesWith(node, text, nil).Queue(t.Context(), 2)
+		expect.NoError(t, err)
+		expect.Equal(t, name, verdict(fits), c.want)
+	}
+}
+
+func TestEvictionsRunEightAtATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := &kubernetes{kubectl: func(context.Context, string, ...string) ([]byte, error) {
+			time.Sleep(time.Second)
+			return nil, nil
+		}}
+		began := time.Now()
+		expect.NoError(t, k.Evict(t.Context(), make([]Work, 9), false))
+		expect.Equal(t, "nine take", time.Since(began), 2*time.Second)
+	})
+}
+
+func TestAnAbsurdQuantityIsZero(t *testing.T) {
+	for _, text := range []string{"-1", "NaN", "1e30", "1e999", "x"} {
+		expect.Equal(t, text, quantity(text), 0)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -333,4 +335,78 @@ func TestAnAgentWithoutAGuestForgetsOnlyAFinishedLoan(t *testing.T) {
 	l, err := NewLender(l.config, l.host)
 	expect.NoError(t, err)
 	expect.Equal(t, "the next lender", l.Claim(), "slurm (the node has yet to be closed)")
+}
+
+func TestANewLoanAdoptsWhatMayRunAlready(t *testing.T) {
+	for name, c := range map[string]struct {
+		lender       *Lender
+		held, adopts bool
+	}{
+		"closed":   {&Lender{}, false, false},
+		"lent":     {&Lender{loan: loan{Lent: true}}, true, false},
+		"open":     {&Lender{loan: loan{Open: true}}, false, true},
+		"opening":  {&Lender{opening: true}, false, true},
+		"occupied": {&Lender{loan: loan{Occupied: "a"}}, false, true},
+	} {
+		holder, adopts := c.lender.MayLend()
+		expect.Equal(t, name+": held", holder != "", c.held)
+		expect.Equal(t, name+": adopts", adopts, c.adopts)
+		expect.Equal(t, name+": a miner is refused", c.lender.Claim() != "", c.held || c.adopts)
+	}
+}
+
+func TestOnlyAChangeOfUseCausesAnEarlyPoll(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, polls := lenderOf(t, &fakeGuest{}, loan{}), new(atomic.Int64)
+		l.use.Barred = true
+		l.host.Changed = func() { polls.Add(1) }
+		go l.Run(t.Context())
+		synctest.Wait()
+		for range 2 {
+			l.SetUse(Use{Planned: true})
+			synctest.Wait()
+			expect.Equal(t, "polls", polls.Load(), 2)
+		}
+	})
+}
+
+func TestARecentUseKeepsANodeClosedButClosesNone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, use := range []Use{{Planned: true}, {Running: true}} {
+			var l Lender
+			l.SetUse(use)
+			l.SetUse(Use{})
+			expect.Equal(t, "a closed node opens", l.mayOpen(Node{}), false)
+			expect.Equal(t, "an open one stays open", l.mayOpen(Node{Open: true}), true)
+		}
+	})
+}
+
+func TestAClaimedOrLentNodeDoesNotOpenForTheGuestsWork(t *testing.T) {
+	var l Lender
+	l.Claim()
+	l.SetUse(Use{Planned: true})
+	expect.Equal(t, "claimed", l.mayOpen(busyNode()), false)
+	expect.Equal(t, "lent", (&Lender{loan: loan{Lent: true}}).mayOpen(busyNode()), false)
+}
+
+func TestAFailedDiskStopsOnlyChangesOfTheLoan(t *testing.T) {
+	for name, c := range map[string]struct {
+		found loan
+		use   Use
+		fault bool
+	}{
+		"no change":  {loan{}, Use{Barred: true}, false},
+		"an opening": {loan{}, Use{}, true},
+		"a recovery": {loan{Recovers: true}, Use{Barred: true}, true},
+	} {
+		g := &fakeGuest{}
+		l := lenderOf(t, g, c.found)
+		l.host.Dir = filepath.Join(l.host.Dir, loanFile) // It is no directory.
+		l.SetUse(c.use)
+		l.poll(t.Context(), true)
+		expect.Equal(t, name+": fault", l.Status().Fault != nil, c.fault)
+		expect.Equal(t, name+": open", g.node.Open, false)
+		expect.Equal(t, name+": holder", l.Claim(), "")
+	}
 }

@@ -114,3 +114,21 @@ func TestAMessageNamesThreeJobs(t *testing.T) {
 	expect.Equal(t, "three", names(work[:3]), "a, b, c")
 	expect.Equal(t, "four", names(work), "a, b, c, 1 more")
 }
+
+func TestAMessageIsRepeatedAfterAMinuteOrManyOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		said := map[string]int{}
+		say := withoutRepeats(func(text string) { said[text]++ })
+		say("a")
+		time.Sleep(repeatAfter)
+		say("a")
+		for i := range 100 {
+			say(fmt.Sprint(i))
+		}
+		say("a")
+		expect.Equal(t, "after a minute", said["a"], 2)
+		say("one too many")
+		say("a")
+		expect.Equal(t, "after many others", said["a"], 3)
+	})
+}

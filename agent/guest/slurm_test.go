@@ -2,9 +2,11 @@ package guest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/sluice-project/sluice/test/expect"
@@ -103,4 +105,54 @@ func TestSlurmRecoversOnlyFromTheFence(t *testing.T) {
 		expect.NoError(t, s.Recover(t.Context(), []string{"7", "9"}))
 		expect.Equal(t, node, strings.Join(calls, ";"), want)
 	}
+}
+
+func TestSlurmStopsAtTheFirstRefusal(t *testing.T) {
+	answers := map[string]string{"show node": slurmNodeText("IDLE+DRAIN", DrainReason), "show res": reservationLine("sluice-gpu07", "INACTIVE")}
+	for _, refused := range []string{"show node", "show res", "delete"} {
+		var calls []string
+		s := &slurm{name: "gpu07", scontrol: failingAt(refused, scripted(answers, &calls))}
+		expect.Equal(t, refused+": Open fails", errors.Is(s.Open(t.Context()), errSilent), true)
+		expect.Equal(t, refused+": Close fails", errors.Is(s.Close(t.Context()), errSilent), true)
+		expect.Equal(t, refused+": changes", calls, nil)
+	}
+}
+
+func TestARecoveryReportsOnlyRefusalsOfWhatItNeeds(t *testing.T) {
+	answers := map[string]string{"show": slurmNodeText("IDLE", "Not responding"), "FAILED": jobLine(nil)}
+	for refused, killed := range map[string][]string{"show": {"7_1"}, "requeue": {"7_1"}, "FAILED": nil, "RESUME": nil} {
+		client := failingAt(refused, scripted(answers, new([]string)))
+		err := (&slurm{scontrol: client, squeue: client}).Recover(t.Context(), killed)
+		expect.Equal(t, refused, err != nil, killed != nil)
+	}
+}
+
+func TestMarksThatDoNotHoldASlurmNode(t *testing.T) {
+	idle, repair := slurmNodeText("IDLE", ""), reservationLine("repair", "ACTIVE")
+	for name, text := range map[string]string{
+		"a reason without a drain": slurmNodeText("IDLE", DrainReason),
+		"later maintenance":        idle + reservationLine("repair", "INACTIVE"),
+		"another node's":           idle + strings.Replace(repair, "gpu07", "gpu08", 1),
+		"an ordinary reservation":  idle + strings.Replace(repair, "MAINT,", "", 1),
+	} {
+		got, err := inspectSlurm(t, text, "")
+		expect.NoError(t, err)
+		expect.Equal(t, name, got, Node{Open: true})
+	}
+}
+
+func TestSlurmsQueueIsFittedToTheNodeAsLastRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const cpus, memory, required, eligible, features = 6, 7, 14, 16, 19
+		justFits := jobLine(map[int]string{
+			cpus: "16", memory: "64000", required: "gpu07", eligible: fmt.Sprint(time.Now().Unix() + clockSlack), features: "N/A",
+		})
+		s := &slurm{name: "gpu07", squeue: scripted(map[string]string{"": justFits}, nil)}
+		for _, c := range []struct{ node, want string }{{"", "no"}, {slurmNodeText("IDLE", ""), "1x0"}, {"", "1x0"}} {
+			s.scontrol = scripted(map[string]string{"": c.node}, nil)
+			fits, err := s.Queue(t.Context(), 4)
+			expect.Equal(t, "fit", verdict(fits), c.want)
+			expect.Equal(t, "fails", err != nil, c.want == "no")
+		}
+	})
 }

@@ -1,9 +1,11 @@
 package guest
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,5 +50,31 @@ func TestAFailedToolSaysWhy(t *testing.T) {
 	} {
 		_, err := run(t.Context(), c.timeout, []string{"/bin/sh"}, nil, c.script)
 		expect.Equal(t, c.script, fmt.Sprint(err), c.want)
+	}
+}
+
+// failingAt makes a tool fail the calls that contain a text.
+func failingAt(text string, next tool) tool {
+	return func(ctx context.Context, input string, args ...string) ([]byte, error) {
+		if strings.Contains(strings.Join(args, " "), text) {
+			return nil, errSilent
+		}
+		return next(ctx, input, args...)
+	}
+}
+
+func TestSlurmNeedsEachToolUnderAnAbsolutePath(t *testing.T) {
+	tools := []string{"scontrol", "squeue", "scancel"}
+	for _, relative := range tools {
+		dir := t.TempDir()
+		t.Chdir(dir)
+		t.Setenv("PATH", dir+":bin")
+		for _, name := range tools {
+			expect.NoError(t, os.WriteFile(name, nil, 0o755))
+		}
+		expect.NoError(t, os.Mkdir("bin", 0o755))
+		expect.NoError(t, os.Rename(relative, "bin/"+relative))
+		_, err := newSlurm(Config{})
+		expect.Equal(t, relative, workload.KindOf(err), workload.NotFound)
 	}
 }
