@@ -1,10 +1,12 @@
 package reconcile
 
 import (
+	"fmt"
 	"maps"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -81,5 +83,43 @@ func TestMachinesAsFoundWakeAtTheirTurns(t *testing.T) {
 		if got, want := len(s.admitted), len(before)+1; got != want {
 			t.Errorf("turn %d: got %d awake, want %d", turn, got, want)
 		}
+	}
+}
+
+func leftAsFound(slot int) workload.Assignment {
+	a := parked(slot, 5)
+	a.AsFound = true
+	return a
+}
+
+func TestACapCountsOnlyMachinesAsFoundThatItCanStop(t *testing.T) {
+	s := State{Plan: plan(5, parked(0, 5), leftAsFound(1), leftAsFound(2), leftAsFound(3), leftAsFound(4))}
+	s.Plan.Assignments[1].Counted = true
+	s.defied = map[workload.DeviceID]int64{"n1/2": 100}
+	s.machines = map[workload.DeviceID]Machine{}
+	for _, a := range s.Plan.Assignments {
+		s.machines[a.Device] = Machine{Watts: 100}
+	}
+	drawn, over := s.asFoundUnder(100)
+	expect.Equal(t, "watts", drawn, 100)
+	expect.Equal(t, "over the cap", over, map[workload.DeviceID]bool{"n1/4": true})
+}
+
+func TestAMachineIsAdmittedOnceItIsKnownAndFree(t *testing.T) {
+	st, id := runningUnder(t, mine(0, 5))
+	p := plan(6, leftAsFound(0), leftAsFound(1), leftAsFound(2))
+	p.Ramp = workload.Ramp{Step: 1, Every: 10_000} // A machine that is awake needs no turn.
+	st.apply(st.plan(p))
+	for _, c := range []struct {
+		event Event
+		wakes int
+		want  [3]bool
+	}{
+		{Measured{Machines: map[workload.DeviceID]Machine{"n1/0": {Watts: 100}, "n1/1": {Watts: 100}}}, 1, [3]bool{1: true}},
+		{Tick{}, 0, [3]bool{1: true}},
+		{Exited{Run: id, Cause: CauseOrder}, 1, [3]bool{true, true}},
+	} {
+		expect.Equal(t, fmt.Sprintf("wakes after %T", c.event), len(effectsOf[Wake](st.apply(c.event))), c.wakes)
+		expect.Equal(t, "admitted", [3]bool{st.s.MayWorkAsFound("n1/0"), st.s.MayWorkAsFound("n1/1"), st.s.MayWorkAsFound("n1/2")}, c.want)
 	}
 }

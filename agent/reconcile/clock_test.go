@@ -40,3 +40,17 @@ func TestOnlyAParkedMachineWithoutAnOrderToRestStaysAsFound(t *testing.T) {
 	as[0].AsFound, as[1].AsFound, as[1].Rests, as[2].AsFound = true, true, true, true
 	expect.Equal(t, "as found", State{Plan: plan(1, as...)}.AsFound(), map[workload.DeviceID]bool{"n1/0": true})
 }
+
+func TestOnlyAWordOfThisBootIsCertain(t *testing.T) {
+	r := Reading{BootID: "b", Boot: time.Hour, Wall: 9000}
+	slow := word(r, r.Boot-time.Minute, 1, 1, 1)
+	for name, c := range map[string]Clock{
+		"no word":         {Boot: "b", At: time.Hour},
+		"another boot":    {Boot: "a", At: time.Hour, Speed: 1},
+		"from the future": {Boot: "b", At: 2 * time.Hour, Speed: 1},
+	} {
+		expect.Equal(t, name+": the surer", c.surer(slow, r), slow)
+		_, set := c.follow(r)
+		expect.Equal(t, name+": follows the real clock", set, false)
+	}
+}

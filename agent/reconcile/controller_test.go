@@ -1,10 +1,12 @@
 package reconcile
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -165,5 +167,65 @@ func TestExpiryIgnoresTheNodesRealClock(t *testing.T) {
 	r.Boot += 2 * time.Second
 	if got := tell(d.Apply(Tick{}, r)); got != "stop m0-e5-s1 SIGTERM 5s: the plan has expired" {
 		t.Errorf("late: %q", got)
+	}
+}
+
+// welcomed returns a controller whose leader has told it the time 1000.
+func welcomed() (*Controller, Reading) {
+	c, r := NewController(node, "b", Memory{}, nil), Reading{BootID: "b", Boot: time.Hour}
+	c.Open(r.Boot)
+	c.Welcomed(0, 1000, 1000, 1, r)
+	return c, r
+}
+
+func TestASessionIsUpFromItsWelcomeToItsClose(t *testing.T) {
+	c, r := welcomed()
+	expect.Equal(t, "welcomed", c.Up(), true)
+	c.Close()
+	expect.Equal(t, "closed", c.Up(), false)
+	c.Open(r.Boot)
+	expect.Equal(t, "opened", c.Up(), false)
+}
+
+func TestAPlanMayBeRepeatedUntilItExpires(t *testing.T) {
+	for expires, want := range map[workload.Instant]bool{1000: false, 1001: true} {
+		c, r := welcomed()
+		c.Planned(plan(5), r)
+		p := plan(5)
+		p.ExpiresAt = expires
+		_, taken := c.Planned(p, r)
+		expect.Equal(t, fmt.Sprint("until ", int64(expires)), taken, want)
+	}
+}
+
+func TestOnlyTheFirstAnswerToARecentHeartbeatCounts(t *testing.T) {
+	c, r := welcomed()
+	c.Planned(plan(5, mine(0, 5)), r)
+	for range 65 {
+		c.Beat(r.Boot, time.Minute)
+	}
+	c.Acked(3, 0, 0, r)
+	r.Boot += time.Hour // The next step stops the miner, whose plan has expired.
+	for name, seq := range map[string]uint64{"too old": 1, "repeated": 3, "never sent": 66} {
+		expect.Equal(t, name, c.Acked(seq, 0, 0, r), nil)
+	}
+	expect.Equal(t, "recent", tell(c.Acked(2, 0, 0, r)), "stop m0-e5-s1 SIGTERM 5s: the plan has expired")
+}
+
+func TestRenumberingLeavesAnEarlierCopyOfTheMemoryAlone(t *testing.T) {
+	for last, want := range map[uint64]bool{0: false, 4: true} {
+		c := NewController(node, "b", Memory{Journal: []Report{{Seq: 1}}}, nil)
+		before := c.Memory
+		expect.Equal(t, "renumbered", c.renumber(last), want)
+		expect.Equal(t, "the journal", c.Journal, []Report{{Seq: last + 1}})
+		expect.Equal(t, "the copy", before.Journal, []Report{{Seq: 1}})
+	}
+}
+
+func TestTheJournalIsSavedOnlyIfAReportWasTaken(t *testing.T) {
+	for through, want := range map[uint64]bool{4: false, 5: true} {
+		c := NewController(node, "b", Memory{Journal: []Report{{Seq: 5}}}, nil)
+		c.Taken(through)
+		expect.Equal(t, fmt.Sprint("through ", through), c.Dirty, want)
 	}
 }

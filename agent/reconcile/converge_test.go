@@ -135,3 +135,111 @@ func TestOnlyAnObeyedLeadersAnswerExtendsALease(t *testing.T) {
 	_, alive := c.Beat(time.Minute+1, time.Second)
 	expect.Equal(t, "a silent session lives", alive, false)
 }
+
+func TestAPlanIsServedInOrderAndNotEdited(t *testing.T) {
+	st, p := begin(t), plan(5, parked(1, 5), parked(0, 5), parked(2, 5))
+	st.then("1 freed n1/0 epoch 5\n2 freed n1/1 epoch 5\n3 freed n1/2 epoch 5\npersist", st.plan(p))
+	expect.Equal(t, "plan", p, plan(5, parked(1, 5), parked(0, 5), parked(2, 5)))
+}
+
+func TestEachOldEpochIsRefusedOnce(t *testing.T) {
+	st, _ := runningUnder(t, mine(0, 5))
+	st.then("2 refused n1/0 epoch 0\npersist", st.plan(plan(6, parked(0, 0))), Tick{})
+	st.then("3 refused n1/0 epoch 4\npersist", st.plan(plan(7, parked(0, 4))), Tick{})
+}
+
+func TestWhatStopsMinersLeavesAJobRunning(t *testing.T) {
+	a := train(7, 1, 5, 0)[0]
+	st, _ := runningUnder(t, a)
+	a.Barred, a.Hottest = "unsigned", 80_000
+	p := plan(6, a)
+	p.Bans = []workload.Window{{Until: never}}
+	st.then("persist", st.plan(p), Measured{MilliC: map[workload.DeviceID]int64{"n1/0": 90_000}})
+}
+
+func TestAJobStopsAtOnceForWhateverFollows(t *testing.T) {
+	held, fetching, orderless := train(7, 1, 5, 0)[0], train(8, 1, 6, 0)[0], train(7, 1, 5, 0)[0]
+	held.Hold, held.Train.PowerCap = true, 100
+	fetching.Train.Spec.Run.Image = "llm"
+	orderless.Train = nil
+	for name, next := range map[string]workload.Assignment{
+		"a hold": held, "a download": fetching, "a miner": mine(0, 6), "no order": orderless,
+	} {
+		a := train(7, 1, 5, 0)[0]
+		a.Train.Spec.Checkpoint.Signal = ""
+		st, id := runningUnder(t, a)
+		effects := st.apply(st.plan(plan(6, next)))
+		want := Stop{Run: id, Signal: DefaultSignal, Grace: a.StopGrace, Why: fmt.Sprint("n1/0 shall be ", next.Use)}
+		expect.Equal(t, name, effectsOf[Stop](effects), []Stop{want})
+		expect.Equal(t, name+": new terms", effectsOf[Adopt](effects), nil)
+	}
+}
+
+func TestAMinerThatStopsIsNotTakenOver(t *testing.T) {
+	st, _ := runningUnder(t, mine(0, 5))
+	st.apply(st.plan(plan(6, parked(0, 6))))
+	st.then("persist", st.plan(plan(7, mine(0, 7))))
+}
+
+func TestAStoredPlanStopsNoRunThatItDoesNotKnow(t *testing.T) {
+	st, id := runningUnder(t, mine(0, 5))
+	run := st.s.Runs[id]
+	run.Phase = RunStarting
+	st.s = New(node, st.s.Durable, plan(4))
+	st.then("", Restarted{Boot: "b1", Live: []Run{run}})
+	expect.Equal(t, "phase", st.s.Runs[id].Phase, RunRunning)
+}
+
+func TestOnlyAReplicaTakesALongerLease(t *testing.T) {
+	for name, c := range map[string]struct {
+		order       workload.Assignment
+		lease, want time.Duration
+	}{
+		"longer":  {replica(), day, day},
+		"shorter": {replica(), time.Minute, 15 * time.Minute},
+		"a job":   {train(7, 1, 5, 0)[0], day, 15 * time.Minute},
+	} {
+		st, id := runningUnder(t, c.order)
+		slower := *c.order.Train
+		slower.PowerCap = 200
+		c.order.Lease, c.order.Train = c.lease, &slower
+		st.apply(st.plan(plan(6, c.order)))
+		expect.Equal(t, name, st.s.Runs[id].Deadline, st.now.Boot+c.want)
+		expect.Equal(t, name+": power limit", st.s.Runs[id].Train.PowerCap, 200)
+	}
+}
+
+func TestAJobTakesANewTimeLimitOrPause(t *testing.T) {
+	limited, paused := train(7, 1, 5, 0)[0], train(7, 1, 5, 0)[0]
+	limited.Train.Spec.Limits.Time++
+	paused.Train.Paused++
+	for _, next := range []workload.Assignment{limited, paused} {
+		st, id := runningUnder(t, train(7, 1, 5, 0)[0])
+		st.apply(st.plan(plan(6, next)))
+		expect.Equal(t, "order", st.s.Runs[id].Train, next.Train)
+	}
+}
+
+func TestAMalformedOrBarredOrderStartsNothing(t *testing.T) {
+	type order = workload.Assignment
+	for name, change := range map[string]func(*order){
+		"a job without an order":     func(a *order) { a.Train = nil },
+		"mining without an order":    func(a *order) { a.Use.Kind = workload.Mining },
+		"a job with a miner's order": func(a *order) { a.Train, a.Mine = nil, mine(0, 5).Mine },
+		"a gang without devices":     func(a *order) { a.Train.Devices = nil },
+		"a device twice":             func(a *order) { a.Train.Devices = []workload.DeviceID{"n1/0", "n1/0"} },
+		"a barred miner":             func(a *order) { a.Use.Kind, a.Mine, a.Barred = workload.Mining, mine(0, 5).Mine, "unsigned" },
+	} {
+		st, a := begin(t), train(7, 1, 5, 0)[0]
+		change(&a)
+		expect.Equal(t, name, tell(st.apply(st.plan(plan(5, a)))), "persist")
+	}
+}
+
+func TestAFreedDeviceThatIsCutOffStartsItsJobLater(t *testing.T) {
+	st, held, released := begin(t), train(7, 1, 5, 0)[0], train(7, 1, 5, 0)[0]
+	held.Hold, released.Train.Freed = true, true
+	st.apply(st.plan(plan(5, held)))
+	st.then("persist", CutOff{Devices: []workload.DeviceID{"n1/0"}}, st.plan(plan(6, released)))
+	st.then("persist\nstart j7-a1-s1 [n1/0] epochs [5] until 1h15m0s", CutOff{})
+}

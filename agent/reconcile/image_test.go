@@ -47,3 +47,25 @@ func TestANodeKeepsTheImagesOfRunsAndOfItsPlan(t *testing.T) {
 	failed := effectsOf[Emit](st.apply(Fetched{Attempt: workload.AttemptID{Job: 2, Attempt: 1}, Fault: "timeout", Passes: true}))
 	expect.Equal(t, "the cause of a passing fault", failed[0].Report.Cause, workload.CauseImage)
 }
+
+func TestAJobWaitsForItsCodeAndItsFolder(t *testing.T) {
+	attempt := workload.AttemptID{Job: 7, Attempt: 1}
+	code, moved, stays := train(7, 1, 5, 0)[0], train(7, 1, 5, 0)[0], train(7, 1, 5, 0)[0]
+	code.Train.Spec.Run.Code = "c"
+	moved.Train.FolderFrom, stays.Train.FolderFrom = []workload.NodeID{"n2"}, []workload.NodeID{node}
+	for name, c := range map[string]struct {
+		order workload.Assignment
+		want  []Fetch
+	}{
+		"code":               {code, []Fetch{{Attempt: attempt, Tenant: "default", Code: "c"}}},
+		"a folder elsewhere": {moved, []Fetch{{Attempt: attempt, Tenant: "default", Follows: moved.Train}}},
+		"a folder here":      {stays, nil},
+	} {
+		for _, fault := range []string{"", "gone"} {
+			st := begin(t)
+			expect.Equal(t, name, effectsOf[Fetch](st.apply(st.plan(plan(5, c.order)))), c.want)
+			st.apply(Fetched{Attempt: attempt, Fault: fault})
+			expect.Equal(t, name+": waits after the answer", st.s.Awaits(attempt), false)
+		}
+	}
+}

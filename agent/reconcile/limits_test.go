@@ -1,9 +1,11 @@
 package reconcile
 
 import (
+	"math"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -144,4 +146,68 @@ func TestAGivenBackDeviceDoesNothing(t *testing.T) {
 		t.Errorf("after its end: got %+v, want no use", use)
 	}
 	st.then("persist\nstart m0-e5-s2 [n1/0] epochs [5] until 1h19m50s", GivenBack{})
+}
+
+// underCap adds a cap that holds already.
+func underCap(watts int64, p *workload.NodePlan) *workload.NodePlan {
+	p.Caps = []workload.Cap{{Window: workload.Window{From: clock().Market, Until: never}, Watts: watts}}
+	return p
+}
+
+func TestANodeWithoutAPlanHasNoLimitsAndNoPermission(t *testing.T) {
+	st := begin(t)
+	st.then("", PlanReceived{}, Measured{MilliC: map[workload.DeviceID]int64{"n1/0": 90_000}})
+	expect.Equal(t, "machines as found", len(st.s.AsFound()), 0)
+	expect.Equal(t, "banned", st.s.Banned(st.now, 0), false)
+	expect.Equal(t, "cap", st.s.capNow(st.now, 0), math.MaxInt64)
+	expect.Equal(t, "miners that give way", st.s.gaveWay(), nil)
+	expect.Equal(t, "end of mining", st.s.curfew(st.now, 0), st.now.Boot)
+}
+
+func TestANodeThatBootsWithoutAClockKeepsEveryCap(t *testing.T) {
+	s := New(node, Durable{}, underCap(100, plan(5, drawing(mine(0, 5), 100), drawing(mine(1, 5), 100))))
+	s, _ = Step(s, Restarted{Boot: "b"}, Now{Boot: time.Second})
+	expect.Equal(t, "runs", s.RunIDs(), []RunID{"m0-e5-s1"})
+}
+
+func TestAMinerThatStopsMakesNoOtherGiveWay(t *testing.T) {
+	st, _ := runningUnder(t, drawing(mine(0, 5), 100))
+	st.apply(st.plan(plan(6, parked(0, 6), drawing(mine(1, 6), 100))))
+	expect.Equal(t, "over 100 W", st.s.overdraws(100), map[RunID]bool{})
+}
+
+func TestAMinerOverACapStartsWithAShortLease(t *testing.T) {
+	faster := train(7, 1, 5, 1)[0]
+	faster.Train.Watts, faster.Train.PowerCap = 100, 100
+	for name, c := range map[string]struct {
+		before Event
+		beside workload.Assignment
+	}{
+		"a job starts":      {Tick{}, faster},
+		"a job draws more":  {PlanReceived{Plan: plan(5, train(7, 1, 5, 1)...), Heard: time.Hour}, faster},
+		"a device disobeys": {Measured{Defied: map[workload.DeviceID]int64{"n1/1": 100}}, parked(1, 5)},
+	} {
+		st := begin(t)
+		st.apply(c.before)
+		st.apply(Started{Run: "j7-a1-s1"})
+		st.apply(st.plan(underCap(250, plan(6, drawing(mine(0, 5), 100), c.beside, drawing(mine(2, 5), 100)))))
+		run, _ := st.s.RunOn("n1/2")
+		expect.Equal(t, name, run.Deadline, st.now.Boot+AloneAfter)
+	}
+}
+
+func TestAKeptMinerCountsWithItsNewDraw(t *testing.T) {
+	st, id := runningUnder(t, drawing(mine(0, 5), 100))
+	effects := st.apply(st.plan(underCap(150, plan(6, drawing(mine(0, 6), 200)))))
+	expect.Equal(t, "leases", effectsOf[Extend](effects), []Extend{{Run: id, Deadline: st.now.Boot + AloneAfter, Epoch: 6, Exact: true}})
+}
+
+func TestADeviceWithoutALimitIsNotTooHot(t *testing.T) {
+	a, heat := mine(0, 5), Measured{MilliC: map[workload.DeviceID]int64{"n1/0": 90_000, "n1/1": 90_000}}
+	a.Hottest = 80_000
+	st, id := runningUnder(t, a)
+	st.apply(heat)
+	st.apply(Exited{Run: id, Cause: CauseOrder})
+	st.then("persist\nstart m1-e5-s2 [n1/1] epochs [5] until 1h19m50s", st.plan(plan(6, mine(0, 5), mine(1, 5))))
+	st.then("persist\nstart m0-e5-s3 [n1/0] epochs [5] until 1h19m50s", heat)
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -162,4 +163,122 @@ func TestMinersSkipTheTurnsThatJobsHave(t *testing.T) {
 	n.order(func(p *workload.NodePlan, _ *workload.Assignment) { p.RampRests = n.now.Market + 26_000 })
 	n.within(34, 0, 0, 0)
 	n.within(2, 1, 0, 0)
+}
+
+// ramped adds a ramp of 100 W, whose next turn is 10 s after clock.
+func ramped(p *workload.NodePlan) *workload.NodePlan {
+	p.Ramp = workload.Ramp{Step: 100, Every: 10_000}
+	return p
+}
+
+func steering() workload.Assignment {
+	a := drawing(mine(0, 5), 100)
+	a.Mine.Command = []string{"sluice", "agent", "steer"}
+	return a
+}
+
+func measuredAs(m Machine) Measured {
+	return Measured{Machines: map[workload.DeviceID]Machine{"n1/0": m}}
+}
+
+func TestTurnsFollowTheRealClockWithoutAMarketClock(t *testing.T) {
+	st := begin(t)
+	st.now.Market = 0
+	st.apply(st.plan(ramped(plan(5, drawing(mine(0, 5), 100)))))
+	expect.Equal(t, "waits", st.s.Waiting("n1/0"), true)
+	st.now.Real -= 100_000 // A clock that is set back costs only the current turn.
+	st.then("", Tick{})
+	st.now.Real += 10_000
+	expect.Equal(t, "starts at the next turn", len(effectsOf[Start](st.apply(Tick{}))), 1)
+}
+
+func TestAMinerWaitsForItsMachineToBeFound(t *testing.T) {
+	st, id := runningUnder(t, steering())
+	st.apply(Exited{Run: id, Cause: CauseSelf, Moved: true})
+	st.then("", measuredAs(Machine{}))
+	st.now.Boot += movedWait
+	st.then("", Tick{})
+	expect.Equal(t, "waits", st.s.Waiting("n1/0"), true)
+}
+
+func TestTheDriverGetsTimeToFindAMovedMachine(t *testing.T) {
+	st, id := runningUnder(t, steering())
+	st.apply(Exited{Run: id, Cause: CauseOrder, Moved: true})
+	st.now.Boot += movedWait - 1
+	st.then("", Tick{})
+	st.now.Boot++
+	expect.Equal(t, "starts", len(effectsOf[Start](st.apply(Tick{}))), 1)
+}
+
+func TestPowerJustDrawnPaysForOneStart(t *testing.T) {
+	job := train(7, 1, 5, 0)[0]
+	job.Train.Watts = 100
+	for name, c := range map[string]struct {
+		before workload.Assignment
+		cause  string
+		pause  time.Duration
+		starts int
+	}{
+		"after a job":   {job, CauseSelf, 0, 1},
+		"just in time":  {job, CauseSelf, creditTTL, 1},
+		"too late":      {job, CauseSelf, creditTTL + 1, 0},
+		"after a crash": {drawing(mine(0, 5), 100), CauseSelf, firstWait, 0},
+	} {
+		st, id := runningUnder(t, c.before)
+		st.apply(Exited{Run: id, Cause: c.cause})
+		st.now.Boot += c.pause
+		expect.Equal(t, name, len(effectsOf[Start](st.apply(st.plan(ramped(plan(6, drawing(mine(0, 6), 100))))))), c.starts)
+		st.apply(StartFailed{Run: "m0-e6-s2"})
+		st.now.Boot += firstWait
+		expect.Equal(t, name+": a second start", effectsOf[Start](st.apply(Tick{})), nil)
+	}
+}
+
+func TestAMinerKeepsItsLeaseOnlyWhileAChangeWaitsForItsTurn(t *testing.T) {
+	for name, c := range map[string]struct {
+		change         func(*workload.Assignment)
+		stops, extends int
+	}{
+		"another signed wallet": {func(a *workload.Assignment) { a.Mine.Wallet = "new" }, 0, 1},
+		"a hold":                {func(a *workload.Assignment) { a.Hold = true }, 1, 0},
+		"parked":                {func(a *workload.Assignment) { a.Use.Kind = workload.Parked }, 1, 0},
+		"no order":              {func(a *workload.Assignment) { a.Mine = nil }, 1, 0},
+		"an old epoch":          {func(a *workload.Assignment) { a.Epoch-- }, 0, 0},
+	} {
+		a, next := drawing(mine(0, 5), 100), drawing(mine(0, 5), 100)
+		a.Mine.Wallet, next.Mine.Wallet = "old", "old"
+		st, _ := runningUnder(t, a)
+		c.change(&next)
+		p := ramped(plan(6, next))
+		p.ExpiresAt += ms(time.Hour)
+		p.Payouts = &workload.Payouts{Terms: []workload.PayoutTerms{{Address: "old"}, {Address: "new"}}}
+		effects := st.apply(st.plan(p))
+		expect.Equal(t, name+": stops", len(effectsOf[Stop](effects)), c.stops)
+		expect.Equal(t, name+": extensions", len(effectsOf[Extend](effects)), c.extends)
+	}
+}
+
+func TestAProcessGetsTimeToWakeItsMachine(t *testing.T) {
+	st, _ := runningUnder(t, steering())
+	st.now.Boot += wakeTimeout
+	expect.Equal(t, "stops in time", effectsOf[Stop](st.apply(measuredAs(Machine{Address: "here", Asleep: true}))), nil)
+	st.now.Boot++
+	st.then("stop m0-e5-s1 SIGTERM 5s: it was put to sleep from outside", Tick{}, Tick{})
+}
+
+func TestAMovedMachineGetsItsNewProcessAtATurn(t *testing.T) {
+	st, _ := runningUnder(t, steering())
+	st.apply(st.plan(ramped(plan(6, steering()))))
+	st.then("", measuredAs(Machine{Address: "here"}), measuredAs(Machine{Address: "there"}))
+	st.now.Market += 10_000
+	st.then("stop m0-e5-s1 SIGTERM 5s: it has moved to there", Tick{})
+}
+
+func TestALostMachineEndsOnlyTheProcessThatSteersIt(t *testing.T) {
+	other := steering()
+	other.Device = "n1/1"
+	for _, a := range []workload.Assignment{other, mine(0, 5), train(7, 1, 5, 0)[0]} {
+		st, _ := runningUnder(t, a)
+		st.then("", measuredAs(Machine{}))
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -63,4 +64,17 @@ func TestANodeAloneLeavesRoomForWhatDoesNotObey(t *testing.T) {
 			t.Errorf("counted %v: the miner is stopped %v", counted, stopped)
 		}
 	}
+}
+
+func TestABanPutsOnlyMinersToRest(t *testing.T) {
+	s := State{Plan: plan(5, mine(0, 5), parked(1, 5), train(7, 1, 5, 2)[0])}
+	s.Plan.Assignments[2].Rests = true
+	s.Plan.Bans = []workload.Window{{Until: never}}
+	expect.Equal(t, "resting", s.Resting(clock()), map[workload.DeviceID]bool{"n1/0": true})
+}
+
+func TestADisobedientDeviceWithARunIsNotCountedTwice(t *testing.T) {
+	st, _ := runningUnder(t, mine(0, 5))
+	st.apply(Measured{Defied: map[workload.DeviceID]int64{"n1/0": 100, "n1/1": 30}})
+	expect.Equal(t, "watts", st.s.unplannedDraw(), 30)
 }

@@ -1,9 +1,11 @@
 package reconcile
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -147,5 +149,49 @@ func TestAnotherChoiceDoesNotInheritTheBackOff(t *testing.T) {
 		if _, got := n.run(); got != c.starts {
 			t.Errorf("%+v: got a start %t, want %t", c, got, c.starts)
 		}
+	}
+}
+
+func TestOnlyARunningMinerAils(t *testing.T) {
+	st, job := runningUnder(t, train(7, 1, 5, 0)[0])
+	st.apply(st.plan(plan(6, train(7, 1, 5, 0)[0], mine(1, 5))))
+	st.then("", Ailing{Run: job}, Ailing{Run: "m1-e5-s2"}, Ailing{Run: "unknown"})
+}
+
+func TestTheBackOffDoublesOnceEveryEndpointWasTried(t *testing.T) {
+	n := newAilingNode(t)
+	for i, want := range []time.Duration{1, 1, 2, 2, 4} {
+		expect.Equal(t, fmt.Sprint("pause ", i), n.ail(time.Minute, NextPool), want*time.Second)
+	}
+	expect.Equal(t, "after a sound run", n.ail(sound, NextPool), time.Second)
+}
+
+func TestAMachineWaitsForAnotherEndpointButNotForARestart(t *testing.T) {
+	st, id := runningUnder(t, steering())
+	st.then("", measuredAs(Machine{Address: "here"}), Ailing{Run: id, Note: "refused", Pool: NextPool})
+	st.then("", Ailing{Run: id, Note: "back", Pool: FirstPool})
+	waiting := *st
+	st.then("stop m0-e5-s1 SIGTERM 5s: hung", Ailing{Run: id, Note: "hung"})
+	waiting.now.Boot += firstWait
+	waiting.then("stop m0-e5-s1 SIGTERM 5s: refused", Tick{})
+}
+
+func TestAnotherPoolBeginsWithItsFirstEndpoint(t *testing.T) {
+	w := wait{name: "a", pool: 2}
+	expect.Equal(t, "endpoints", [2]int{w.at("a"), w.at("b")}, [2]int{2, 0})
+}
+
+func TestFailedStartsAddUpForEachMiner(t *testing.T) {
+	st := begin(t)
+	for i, c := range []struct {
+		miner string
+		want  workload.Instant
+	}{{"a", 1000}, {"a", 2000}, {"b", 1000}} {
+		a := mine(0, 5)
+		a.Mine.Miner = c.miner
+		st.now.Boot += time.Minute
+		id := effectsOf[Start](st.apply(st.plan(plan(5, a))))[0].Run.ID
+		got := effectsOf[Emit](st.apply(StartFailed{Run: id}))[0].Report.Quit
+		expect.Equal(t, fmt.Sprint("failure ", i), got, &workload.Quit{Miner: c.miner, Wait: c.want})
 	}
 }
