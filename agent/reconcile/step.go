@@ -205,7 +205,7 @@ func (s *step) exited(e Exited) {
 		e.Note = run.Ailing
 	}
 	// Why it was stopped is what people ask of a stop that no leader ordered.
-	if kind == Stopped && run.Why != "" {
+	if kind == Stopped && run.Why != "" && run.Why != e.Note {
 		e.Note = strings.TrimSuffix(run.Why+"; "+e.Note, "; ")
 	}
 	var quit *workload.Quit

@@ -58,3 +58,9 @@ func TestAJobThatWasStoppedWhileStartingHasSpentItsEpoch(t *testing.T) {
 	st.apply(CutOff{Devices: []workload.DeviceID{"n1/0"}})
 	st.then("1 stopped n1/0 epoch 5 by order code 0\npersist", StartFailed{Run: "j7-a1-s1"}, CutOff{})
 }
+
+func TestAnAilingMinersStopNamesItsReasonOnce(t *testing.T) {
+	st, id := runningUnder(t, mine(0, 5))
+	st.apply(Ailing{Run: id, Note: "it hangs"})
+	expect.Equal(t, "note", effectsOf[Emit](st.apply(Exited{Run: id, Cause: CauseOrder}))[0].Report.Note, "it hangs")
+}
