@@ -32,6 +32,9 @@ func (r *Round) limits(rep decide.TargetReport) []string {
 		return []string{b.rowText(rep.With)}
 	}
 	out := append(r.limitingRules(row.Tier), r.limitingPromises(row, floor)...)
+	if len(out) == 0 && floor { // An enumerated plan has no prices.
+		out = r.limitingTenants(row)
+	}
 	const most = 4
 	switch {
 	case len(out) > most:
@@ -59,6 +62,23 @@ func (r *Round) limitingRules(tier int) (out []string) {
 			out = append(out, b.rowText(l.Index))
 		case "moves":
 			out = append(out, "Cluster.maxMoves")
+		}
+	}
+	return out
+}
+
+// limitingTenants names the tenants that are at their limit while a job of theirs waits that a floor would count.
+func (r *Round) limitingTenants(floor decide.Row) (out []string) {
+	b, p := r.Board, &r.Board.Problem
+	waits := make([]bool, p.Tenants)
+	for f, o := range p.Offers {
+		if r.Result.Plan.Jobs[o.Job] == decide.None && b.countsOffer(floor, f) {
+			waits[p.Jobs[o.Job].Tenant] = true
+		}
+	}
+	for _, l := range r.Result.Binding {
+		if l.Scope == "row" && waits[p.Rows[l.Index].Tenant] {
+			out = append(out, b.rowText(l.Index))
 		}
 	}
 	return out

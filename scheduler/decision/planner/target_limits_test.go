@@ -6,10 +6,11 @@ import (
 	"github.com/sluice-project/sluice/test/expect"
 )
 
-func TestAMissedFloorNamesTheLimitThatHasAPrice(t *testing.T) {
+func TestAMissedFloorNamesItsLimit(t *testing.T) {
 	for rule, want := range map[string]string{
-		cluster("maxMoves: 1"): "Cluster.maxMoves",
-		curtail("600W"):        "power of north",
+		cluster("maxMoves: 1"):  "Cluster.maxMoves",
+		curtail("600W"):         "power of north",
+		tenant("default", 0, 1): "Tenant/default",
 	} {
 		w := newWorld(t, miningBan, rule, targetHaving("use: training, measure: devices, min: 100%"))
 		w.node("n1", "north", "g1", 4)
