@@ -9,8 +9,8 @@ import (
 // Rounds coordinates the two ways in which jobs start. A round is slow and decides for the whole fleet.
 // The devices that it leaves mining or parked are open to jobs that arrive before the next round. Both
 // ways write plans, and the state accepts the parts that still apply. Rounds enforces what the state
-// does not check: caps and tenant limits cover both ways together, and a job that a round promised
-// devices gets them before later jobs.
+// does not check: caps, tenant limits and budgets cover both ways together, and a job that a round
+// promised devices gets them before later jobs.
 //
 // Enact and StartArrivals return a command, whose outcome must be passed to Done. Neither may be called
 // in between, because no view shows the pending command yet. The zero value has no openings.
