@@ -26,6 +26,9 @@ const monitoring = "../../deploy/monitoring/"
 // tool finds a program of Debian's prometheus.
 func tool(t *testing.T, name string) string {
 	t.Helper()
+	if testing.Short() {
+		t.Skipf("not with -short: it runs %s", name)
+	}
 	path, err := exec.LookPath(name)
 	if err != nil {
 		t.Skipf("%s is not installed (Debian: prometheus)", name)

@@ -113,8 +113,13 @@ func TestLinksResolve(t *testing.T) {
 			if strings.HasSuffix(name, "_test.go") { // tests make up pages
 				break
 			}
-			for _, target := range mention.FindAllString(read(t, path), -1) {
-				check(path, manual, strings.TrimPrefix(target, "docs/"))
+			for line := range strings.Lines(read(t, path)) {
+				if !strings.Contains(line, ".md") { // The pattern takes seconds for all lines.
+					continue
+				}
+				for _, target := range mention.FindAllString(line, -1) {
+					check(path, manual, strings.TrimPrefix(target, "docs/"))
+				}
 			}
 		}
 		return nil

@@ -9,7 +9,8 @@ import (
 
 // judgeReuse compares the board that the next round begins with, every finding included, with one built from nothing.
 func (s *server) judgeReuse(v *state.View) {
-	if s.previous == nil {
+	s.w.rounds++
+	if s.previous == nil || s.w.rounds%s.w.reuseEvery != 0 {
 		return
 	}
 	now := s.Read(v)

@@ -166,6 +166,9 @@ func TestADayBesideAnAIHall(t *testing.T) {
 }
 
 func TestAMorningBehindATransformer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("not with -short: seven hours, second by second")
+	}
 	t.Parallel()
 	d := newSharedSite(t, "transformer: t1, otherPeak: 170kW")
 	d.play(7)

@@ -191,14 +191,6 @@ func overrideNamed(name, keys string) string {
 	return "{kind: Override, name: " + name + ", reason: r, " + keys + "}"
 }
 
-func sharesOfNodes(n int) func(*workload.Spec) {
-	return func(s *workload.Spec) { s.Gang.PerNode = n }
-}
-
-func onlyOnModel(model workload.ModelName) func(*workload.Spec) {
-	return func(s *workload.Spec) { s.Gang.Models = []workload.ModelName{model} }
-}
-
 func overheats(d *workload.Device) { d.Health, d.Code = workload.Degraded, workload.FaultThermal }
 
 const (

@@ -46,7 +46,7 @@ func TestAJobsLowestCostIsOnTheCheapestClassThatSuitsIt(t *testing.T) {
 	w := worldOfG1(t, 2, poorTenant)
 	w.node("n0", "north", "g2", 2)
 	anywhere := w.submit("any", 2, "1", ofLab(time.Hour))
-	fast := w.submit("fast", 2, "1", ofLab(time.Hour), onlyOnModel("g2"))
+	fast := w.submit("fast", 2, "1", ofLab(time.Hour), gangOfModel("g2"))
 	prepaid := w.mustReserve(1, 5*time.Hour, time.Hour, of("lab"))
 	for id, want := range map[workload.JobID]workload.Money{anywhere: 2_000_000, fast: 4_000_000, prepaid: 0} {
 		expect.Equal(t, w.s.Jobs.At(id).Spec.Name, w.composed().minCost(w.s.Jobs.Ref(id)), budgetCost{now: want})

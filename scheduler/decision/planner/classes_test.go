@@ -57,7 +57,7 @@ func TestAGangWaitsWithTheFaultOfSlowGPUs(t *testing.T) {
 	w.node("n0", "north", "g2", 2)
 	w.judge("n1/0", overheats)
 	w.judge("n1/1", overheats)
-	id := w.submit("gang", 2, "1", onlyOnModel("g1"))
+	id := w.submit("gang", 2, "1", gangOfModel("g1"))
 	expect.Equal(t, "reason", w.composed().offering.waits[id].Code, workload.CodeUnhealthy)
 }
 

@@ -95,8 +95,8 @@ func TestNoLevelOfExpectedLoadIsBelowTheKnownJobs(t *testing.T) {
 	w := worldOfG1(t, 4, southSite, overrideNamed("o", "use: mine, scope: {node: b}"))
 	w.node("a", "south", "g2", 1)
 	w.node("b", "north", "g2", 1)
-	w.submit("known", 1, "1", onlyOnModel("g1"), func(s *workload.Spec) { s.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2, Step: 1} })
-	w.submit("outbid", 1, "0.03", onlyOnModel("g1"))
+	w.submit("known", 1, "1", gangOfModel("g1"), func(s *workload.Spec) { s.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2, Step: 1} })
+	w.submit("outbid", 1, "0.03", gangOfModel("g1"))
 	w.mustReserve(1, 30*time.Minute, time.Hour, func(s *workload.Spec) { s.Gang.Site = "south" })
 	eb := w.energyStep()
 	eb.View.JobLoads = map[workload.SiteName]state.JobLoad{"north": {Levels: []state.JobLoad{{}, {Devices: 3, Watts: 900, Pays: 3_000_000}}}}

@@ -246,6 +246,6 @@ func TestNoExchangeGivesAJobAnotherModel(t *testing.T) {
 	w.submit("cheap", 1, "1")
 	w.run()
 	w.pass(time.Hour)
-	w.patchJob(w.submitBound(1, "9", "n1"), func(j *state.Job) { onlyOnModel("g2")(&j.Spec) })
+	w.patchJob(w.submitBound(1, "9", "n1"), func(j *state.Job) { gangOfModel("g2")(&j.Spec) })
 	expect.Equal(t, "exchanges", w.composed().exchanges, nil)
 }

@@ -120,11 +120,11 @@ func TestACoinThatMustStopNamesTheBanOrTheMissingPrice(t *testing.T) {
 func TestADeviceListsItsOwnJobAndThoseThatCouldHaveIt(t *testing.T) {
 	w := worldOfG1(t, 4)
 	w.node("n2", "north", "g2", 1)
-	own := w.submit("own", 2, "1", onlyOnModel("g1"), limitedTo(time.Hour))
-	w.submit("neighbour", 1, "1", onlyOnModel("g1"))
+	own := w.submit("own", 2, "1", gangOfModel("g1"), limitedTo(time.Hour))
+	w.submit("neighbour", 1, "1", gangOfModel("g1"))
 	w.run()
-	starts := w.submit("starts", 1, "0.5", onlyOnModel("g1"), func(s *workload.Spec) { s.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2, Step: 1} })
-	w.submit("elsewhere", 1, "1", onlyOnModel("g2"))
+	starts := w.submit("starts", 1, "0.5", gangOfModel("g1"), func(s *workload.Spec) { s.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2, Step: 1} })
+	w.submit("elsewhere", 1, "1", gangOfModel("g2"))
 	second := w.current(own).Devices[1]
 	x := w.explainedDevice(second)
 	expect.Equal(t, "reasons of a job that starts", w.round.ExplainJob(starts).Reasons, nil)

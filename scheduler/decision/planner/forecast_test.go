@@ -54,7 +54,7 @@ func TestAForecastServesTheStrongestJobOnTheFirstSuitableGPU(t *testing.T) {
 	w.nodeBusyFor("n2", "g2", 1, 1)
 	long := limitedTo(10 * time.Hour)
 	third, second := w.submit("third", 1, "1", long), w.submit("second", 1, "2", long)
-	first := w.submit("first", 1, "3", long, onlyOnModel("g1"))
+	first := w.submit("first", 1, "3", long, gangOfModel("g1"))
 	bound, capped := w.submitBound(1, "4", "n1"), w.submit("capped", 1, "5", long)
 	w.patchJob(capped, func(j *state.Job) { j.Reason = workload.Why(workload.CodeCap) })
 	got := w.decidedRound().Forecast()
@@ -69,7 +69,7 @@ func TestAForecastCountsTheFreeGPUsOfANode(t *testing.T) {
 	w := newWorld(t)
 	w.nodeBusyFor("n1", "g1", 2, 0, 0)
 	w.nodeBusyFor("n2", "g1", 2, 1)
-	gang := w.submit("gang", 2, "1", sharesOfNodes(2))
+	gang := w.submit("gang", 2, "1", gangPerNode(2))
 	expect.Equal(t, "forecast", w.decidedRound().Forecast(),
 		map[workload.JobID]Expected{3: {End: freeAfterHours(1)}, gang: {Start: freeAfterHours(1), Before: 1}})
 }

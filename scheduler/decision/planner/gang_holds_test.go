@@ -14,7 +14,7 @@ func (w *world) nodeBusyFor(name, model string, gpus int, hours ...time.Duration
 	w.t.Helper()
 	w.node(name, "north", model, gpus)
 	for _, h := range hours {
-		w.submit("runs", 1, "1", limitedTo(h*time.Hour), protectedFor(48*time.Hour), onlyOnModel(workload.ModelName(model)))
+		w.submit("runs", 1, "1", limitedTo(h*time.Hour), protectedFor(48*time.Hour), gangOfModel(workload.ModelName(model)))
 	}
 	w.run()
 }
@@ -50,7 +50,7 @@ func TestAGangHoldsTheGPUsThatComeFreeFirst(t *testing.T) {
 		w.nodeBusyFor("n1", "g1", 3, 0, 3, 1)
 		w.nodeBusyFor("n2", "g1", 3, 2)
 		for _, gpus := range c.gangs {
-			w.submit("gang", gpus, "1", sharesOfNodes(c.perNode))
+			w.submit("gang", gpus, "1", gangPerNode(c.perNode))
 		}
 		expect.Equal(t, name, w.holdsWithoutOwners(), c.want)
 	}

@@ -161,7 +161,7 @@ func TestAQuoteForAJobThatMustWaitNamesItsBestClassAndItsStart(t *testing.T) {
 		startsBy workload.Instant
 	}{
 		"any model":           {func(*workload.Spec) {}, "g2", freeAfterHours(1)},
-		"one model":           {onlyOnModel("g1"), "g1", freeAfterHours(1)},
+		"one model":           {gangOfModel("g1"), "g1", freeAfterHours(1)},
 		"not before tomorrow": {func(s *workload.Spec) { s.NotBefore = start + dayMillis }, "g2", 0},
 	} {
 		spec := workload.Spec{Name: "quoted", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"true"}},

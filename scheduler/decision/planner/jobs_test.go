@@ -39,7 +39,7 @@ func TestAJobInItsWindowGoesBeforeAGuarantee(t *testing.T) {
 func TestABookedNodeIsClosedToLongJobsAndTakesItsGang(t *testing.T) {
 	w := worldOfG1(t, 2)
 	w.node("n2", "north", "g1", 2)
-	gang := w.mustReserve(2, time.Hour, time.Hour, sharesOfNodes(2))
+	gang := w.mustReserve(2, time.Hour, time.Hour, gangPerNode(2))
 	w.submit("long", 1, "1", protectedFor(9*time.Hour))
 	b := w.composed()
 	booked := b.inventory.nodeAt[w.s.Jobs.At(gang).Reserved[0].Node()]
@@ -50,7 +50,7 @@ func TestABookedNodeIsClosedToLongJobsAndTakesItsGang(t *testing.T) {
 
 func TestANarrowWidthNeedsNoMoreOfANodeThanItself(t *testing.T) {
 	w := worldOfG1(t, 2)
-	id := w.submit("elastic", 2, "1", sharesOfNodes(2))
+	id := w.submit("elastic", 2, "1", gangPerNode(2))
 	w.patchJob(id, func(j *state.Job) { j.Spec.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2, Step: 1} })
 	expect.Equal(t, "GPUs per node", w.composed().Problem.Offers[0].PerNode, 1)
 }

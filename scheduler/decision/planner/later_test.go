@@ -34,10 +34,10 @@ func TestAJobWaitsForCheaperHoursOnlyWhileGPUsArePlentiful(t *testing.T) {
 	} {
 		w := worldOfG1(t, c.gpus, dearAfternoon, cmp.Or(c.policy, southSite))
 		w.node("n2", "north", "g2", c.others)
-		w.submitSingles(c.running, "1", onlyOnModel("g1"))
+		w.submitSingles(c.running, "1", gangOfModel("g1"))
 		w.run()
 		w.submitSingles(c.queued, "1")
-		id := w.submit("flexible", 1, cmp.Or(c.bid, "1"), onlyOnModel("g1"), limitedTo(time.Hour), w.due(10*time.Hour),
+		id := w.submit("flexible", 1, cmp.Or(c.bid, "1"), gangOfModel("g1"), limitedTo(time.Hour), w.due(10*time.Hour),
 			func(s *workload.Spec) { s.Value.Priority = c.priority })
 		if c.waiting {
 			w.patchJob(id, func(j *state.Job) { j.Reason = workload.Why(workload.CodeLater) })

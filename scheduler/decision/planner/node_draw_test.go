@@ -102,6 +102,6 @@ func TestADeviceOutsideTheDecisionBearsItsNodesRiseWhileItWorks(t *testing.T) {
 		expect.Equal(t, "the cost of 40 idle watts", w.round.Board.nodeIdleCost(), 2000)
 		w.set(c.rule)
 		w.server("n2", 10, 50)
-		expect.Equal(t, name, w.leadersBoard().energy.fixedWatts("north"), c.want+4*(20+10))
+		expect.Equal(t, name, w.composed().energy.fixedWatts("north"), c.want+4*(20+10))
 	}
 }

@@ -13,7 +13,7 @@ func TestAJobKeepsOffAgentsThatCannotRunIt(t *testing.T) {
 	w.node("new", "north", "g1", 1)
 	w.do(state.Command{Node: &state.NodeRegistered{Node: "old", Site: "north", Boot: "b1", Instance: "i1", Address: "old:1",
 		Agent: state.Version10, Devices: []workload.Device{device("old", 0, "g1")}}})
-	b := w.leadersBoard()
+	b := w.composed()
 	j := w.s.Jobs.At(w.submit("job", 2, "1", ckpt("saved")))
 	expect.Equal(t, "nodes too old for a plain job", len(b.tooOldFor(&j)), 0)
 

@@ -13,7 +13,7 @@ func TestTheOperatorAveragesJobsSinceTheFirstOfTheWeek(t *testing.T) {
 	w.submit("job", 2, "1")
 	w.run()
 	w.pass(time.Hour)
-	expect.Equal(t, "load", w.leadersBoard().operator().jobMean(GPUGroup{"north", "g1"}), JobMean{MicroGPUs: 2e6, Bids: 2e6})
+	expect.Equal(t, "load", w.composed().operator().jobMean(GPUGroup{"north", "g1"}), JobMean{MicroGPUs: 2e6, Bids: 2e6})
 }
 
 func TestTheOperatorCountsTheJobsOfAModelOnce(t *testing.T) {

@@ -49,7 +49,7 @@ func TestTheOperatorRunsTheMostEfficientStepsFirst(t *testing.T) {
 	w.node("n1", "north", "a1", 1)
 	w.node("n2", "north", "a2", 2)
 	w.node("s1", "south", "a1", 1)
-	op := w.leadersBoard().operator()
+	op := w.composed().operator()
 	list := op.allMiners("north", false)
 	expect.Equal(t, "steps", list, []miners{
 		{class: 1, count: 2, watts: 1000, net: 50_000, worth: 100_000},

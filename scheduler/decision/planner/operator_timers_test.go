@@ -75,7 +75,7 @@ func TestATimersLimitRoundsUpToWholeMiners(t *testing.T) {
 
 func TestADailyChargeFallsDueOnEachDayOfAPeriod(t *testing.T) {
 	w := newBilledWorld(t, "{kind: Tariff, name: flat, currency: USD, charges: [{price: 0.05 USD/kWh}, {price: 2 USD/kW, per: day}]}")
-	got := w.leadersBoard().terms.contracts["north"].chargesOver(workload.Window{From: start, Until: start.Add(72 * time.Hour)}, 500)
+	got := w.composed().terms.contracts["north"].chargesOver(workload.Window{From: start, Until: start.Add(72 * time.Hour)}, 500)
 	expect.Equal(t, "three days", got, []lookahead.Charge{{MicroPerKW: 6e6}})
 }
 

@@ -161,7 +161,7 @@ func TestARoundBeginsAtThePaceOfItsRunningJobs(t *testing.T) {
 	w.node("n1", "north", "g1", 2)
 	w.submit("pair", 2, "1")
 	w.run()
-	b := w.leadersBoard()
+	b := w.composed()
 	want := []workload.Figure{workload.FigPowerLimit.Of(250), workload.FigSpeedUnderIt.Of(900_000)}
 	expect.Equal(t, "figures", b.paces.limitFigures(b.offering.offers[0]), want)
 	expect.Equal(t, "the bid that pays 0.9 USD", b.bidFor(solve.Line{BidMicro: 900_000}), 1e6)
@@ -182,7 +182,7 @@ func TestOnlyAGangThatASlowerPaceCouldPowerAsksForIt(t *testing.T) {
 		w := newWorld(t, c.profile, curtail(c.cap))
 		w.node("n1", "north", "g1", 2)
 		w.submit("pair", 2, "1")
-		r := w.leadersBoard().solveChecked(nil, decide.Budget{})
+		r := w.composed().solveChecked(nil, decide.Budget{})
 		expect.Equal(t, c.name+": needs a slower pace", r.needsSlowerPace("north"), c.want)
 		expect.Equal(t, c.name+": crowded out", r.crowdsOut("north"), c.want)
 		expect.Equal(t, "at another site", r.crowdsOut("south") || r.powerBinds("south"), false)
@@ -203,7 +203,7 @@ func TestPowerBindsWhereACapIsFullOrHasAPrice(t *testing.T) {
 }
 
 func TestAnotherPaceMustGainMoreThanAThousandth(t *testing.T) {
-	b := newWorld(t).leadersBoard()
+	b := newWorld(t).composed()
 	worth := func(micro int64) *Round { return &Round{Board: b, Result: decide.Result{ObjectiveMicroPerHour: micro}} }
 	expect.Equal(t, "1001 against 1000", worth(1001).clearlyBeats(worth(1000)), false)
 	expect.Equal(t, "1002 against 1000", worth(1002).clearlyBeats(worth(1000)), true)

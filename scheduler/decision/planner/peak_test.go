@@ -232,9 +232,9 @@ func TestArrivalsKeepBelowBothLineAndCap(t *testing.T) {
 func TestWithoutAForecastEachLineSpreadsItsOwnCharge(t *testing.T) {
 	w := newBilledWorld(t, `{kind: Tariff, name: flat, currency: USD, charges: [{price: 0.05 USD/kWh},
  {price: 7.9 USD/kW, minimum: 2kW}, {price: 3.95 USD/kW, peak: 30m, minimum: 1kW}, {price: 1 USD/kW, peak: 1h, minimum: 9kW}]}`)
-	expect.Equal(t, "peaks without devices", len(w.leadersBoard().energy.peaks), 0)
+	expect.Equal(t, "peaks without devices", len(w.composed().energy.peaks), 0)
 	w.node("a1", "north", "a1", 1)
-	b := w.leadersBoard()
+	b := w.composed()
 	b = b.recompose(terms{contracts: b.terms.contracts, forecasts: map[workload.SiteName]siteForecast{}})
 	expect.Equal(t, "the lines within reach", b.energy.peaks["north"].lines, []peakLine{
 		{free: 1000, watts: 1000, micro: 10_000, steep: 10_000, until: billingMonthEnd},
@@ -247,7 +247,7 @@ func TestThePresentDrawStandsInForAnUnmeasuredPeak(t *testing.T) {
 	w.node("s1", "south", "a1", 1)
 	w.submit("pair", 2, "1")
 	w.set(peakDoc("90"), "{kind: Override, name: o, scope: {device: n1/0}, use: park, reason: r}")
-	b := w.leadersBoard()
+	b := w.composed()
 	expect.Equal(t, "the ordered draw", b.excluded.standingWatts("north"), 3*200+20)
 	expect.Equal(t, "the greatest step", b.greatestStep("north"), 2*280)
 	d := &b.terms.contracts["north"].demands[0]
@@ -315,7 +315,7 @@ func TestASiteKeepsItsSideWhileAnotherIsTried(t *testing.T) {
 	w := newWorld(t, southSite, peakDoc("900"))
 	w.node("n1", "north", "g1", 1)
 	w.node("s1", "south", "g1", 1)
-	r := w.leadersBoard().solveChecked(nil, decide.Budget{})
+	r := w.composed().solveChecked(nil, decide.Budget{})
 	for _, site := range []workload.SiteName{"north", "south"} {
 		r = r.decideWithSides(map[workload.SiteName]side{site: {beyond: 1, across: 7}}, solver{})
 	}
@@ -325,9 +325,9 @@ func TestASiteKeepsItsSideWhileAnotherIsTried(t *testing.T) {
 func TestABoardBeginsOnTheSideOfThePresentDraw(t *testing.T) {
 	w := newBilledWorld(t, price("0.05")+"charges: [{minimum: 100W, price: 1 USD/kW}]")
 	w.node("n1", "north", "g1", 2)
-	expect.Equal(t, "at rest", w.leadersBoard().energy.peaks["north"].side, side{})
+	expect.Equal(t, "at rest", w.composed().energy.peaks["north"].side, side{})
 	w.step()
-	expect.Equal(t, "ordered to mine", w.leadersBoard().energy.peaks["north"].side, side{beyond: 1})
+	expect.Equal(t, "ordered to mine", w.composed().energy.peaks["north"].side, side{beyond: 1})
 	expect.Equal(t, "uses", w.uses(), map[string]int{"KAS": 2})
 }
 

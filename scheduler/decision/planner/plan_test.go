@@ -84,7 +84,7 @@ func TestAPlacementBeginsFromThePresentOrders(t *testing.T) {
 	w := twoMiningNodes(t)
 	w.node("n3", "north", "g1", 2)
 	mines, rests := w.round.Placed.Uses[0], decide.Use{Kind: decide.UseParked, Index: decide.None}
-	expect.Equal(t, "uses", w.leadersBoard().placement().Uses, []decide.Use{mines, mines, mines, mines, rests, rests})
+	expect.Equal(t, "uses", w.composed().placement().Uses, []decide.Use{mines, mines, mines, mines, rests, rests})
 }
 
 func TestAnotherPoolOrMinerRestartsMining(t *testing.T) {

@@ -16,9 +16,9 @@ func TestAPromiseIsPaidBeforeAndDuringItsWindow(t *testing.T) {
 		want := Promise{Calendar: "evening", Watts: 9000, Rate: 90_000, From: start.Add(from), Until: start.Add(8 * time.Hour)}
 		expect.Equal(t, now.String(), Promises(w.s.Effective(), "north", start.Add(now)), []Promise{want})
 	}
-	expect.Equal(t, "all sites", w.leadersBoard().sites.gridPay(), 90_000)
+	expect.Equal(t, "all sites", w.composed().sites.gridPay(), 90_000)
 	expect.Equal(t, "an unknown site", Promised(w.docs, "nowhere", start), 0)
-	expect.Equal(t, "calls of another site", w.leadersBoard().calls.bySite["south"], nil)
+	expect.Equal(t, "calls of another site", w.composed().calls.bySite["south"], nil)
 }
 
 func TestPayInAnotherCurrencyCountsOnlyInItsContract(t *testing.T) {
@@ -50,7 +50,7 @@ func TestOnlyAJobThatMayRunIntoACallWaitsForIt(t *testing.T) {
 	} {
 		w := twoMiningNodes(t, eveningCall+c.keys+"}")
 		id := w.submit("job", 4, "1", savesWithin(c.grace), limit(c.limit))
-		_, waits := w.leadersBoard().offering.waits[id]
+		_, waits := w.composed().offering.waits[id]
 		expect.Equal(t, name, waits, c.waits)
 	}
 }
@@ -70,7 +70,7 @@ func TestNeitherAQuickNorARefusedJobUsesUpACallsBound(t *testing.T) {
 func TestAPromiseIsNotPaidBeforeItsContractBegins(t *testing.T) {
 	w := newWorld(t, reserveDoc+"from: 2026-02-01",
 		`{kind: Calendar, name: unpaid, reduce: {to: 1kW}, calls: {}, dates: ["2026-01-15 12:00-14:00"]}`)
-	expect.Equal(t, "pay", w.leadersBoard().sites.gridPay(), 0)
+	expect.Equal(t, "pay", w.composed().sites.gridPay(), 0)
 }
 
 func TestASlowJobElsewhereDoesNotCountAgainstACall(t *testing.T) {
@@ -78,5 +78,5 @@ func TestASlowJobElsewhereDoesNotCountAgainstACall(t *testing.T) {
 	w.node("s1", "south", "g1", 1)
 	w.submit("slow", 1, "1", savesWithin(5*time.Minute))
 	w.run()
-	expect.Equal(t, "unstoppable watts", w.leadersBoard().calls.bySite["north"][0].stuck, 0)
+	expect.Equal(t, "unstoppable watts", w.composed().calls.bySite["north"][0].stuck, 0)
 }

@@ -247,7 +247,7 @@ func TestARoundCorrectsAStartAtAnOutdatedPrice(t *testing.T) {
 func TestAJobIsProtectedOnceItsPreemptionsAreUsedUp(t *testing.T) {
 	w := twoMiningNodes(t)
 	j := w.s.Jobs.At(w.submit("job", 1, "1", func(s *workload.Spec) { s.Limits.Preemptions = 1 }))
-	b := w.leadersBoard()
+	b := w.composed()
 	expect.Equal(t, "before", b.protection(&j), 0)
 	j.Attempts = []state.Attempt{{Phase: workload.Preempted}}
 	expect.Equal(t, "after", b.protection(&j), config.Forever)
@@ -281,20 +281,20 @@ func TestAGuaranteeWaitsForAStartButNotForEver(t *testing.T) {
 	starting := w.submit("starting", 1, "2", of("red"))
 	w.step()
 	owed := []workload.JobID{w.submit("owed", 1, "2", of("blue"))}
-	expect.Equal(t, "at first", w.leadersBoard().shieldedFrom(owed), map[workload.JobID]bool{})
+	expect.Equal(t, "at first", w.composed().shieldedFrom(owed), map[workload.JobID]bool{})
 	w.pass(w.round.Board.Cluster.MaxGrace + 2*startMargin)
-	expect.Equal(t, "later", w.leadersBoard().shieldedFrom(owed), map[workload.JobID]bool{starting: true})
+	expect.Equal(t, "later", w.composed().shieldedFrom(owed), map[workload.JobID]bool{starting: true})
 }
 
 func TestAnAbsurdBidIsCappedOnlyWhileAGuaranteeWaits(t *testing.T) {
 	w := sharedWorld(t, "borrow: 9 GPU", "guarantee: 1 GPU")
 	w.node("n1", "north", "g1", 2)
 	w.submit("absurd", 1, "900000", of("red"))
-	expect.Equal(t, "alone", w.leadersBoard().claimed(0), 900_000e6)
+	expect.Equal(t, "alone", w.composed().claimed(0), 900_000e6)
 	w.submit("owed", 1, "2", of("blue"))
-	expect.Equal(t, "while it waits", w.leadersBoard().claimed(0), maxBidMicro/4)
+	expect.Equal(t, "while it waits", w.composed().claimed(0), maxBidMicro/4)
 	w.run()
-	expect.Equal(t, "once it runs", w.leadersBoard().claimed(0), 900_000e6)
+	expect.Equal(t, "once it runs", w.composed().claimed(0), 900_000e6)
 }
 
 func TestOnlyTheJobsWhoseGPUsAGuaranteeTakesYield(t *testing.T) {

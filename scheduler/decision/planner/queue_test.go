@@ -595,7 +595,7 @@ func TestADayOfWaitingIsWorthTheBestBid(t *testing.T) {
 	old := w.submit("old", 1, "1")
 	w.pass(agingSpan)
 	weak, strong := w.submit("weak", 1, "2"), w.submit("strong", 1, "3")
-	b := w.leadersBoard()
+	b := w.composed()
 	expect.Equal(t, "ranks", b.queue.kinAt, map[workload.JobID]int{old: 0, strong: 1, weak: 2})
 	expect.Equal(t, "asked", b.queue.asked, []workload.JobID{old, weak, strong})
 	expect.Equal(t, "the best surplus over mining", *b.values, values{others: []workload.Rate{15_000}, top: 3e6 - 30_000})
@@ -610,16 +610,16 @@ func TestARoundAsksAboutAsManyJobsAsCouldStart(t *testing.T) {
 	w.run()
 	w.pass(time.Minute)
 	w.submitSingles(8, "1")
-	expect.Equal(t, "with three open GPUs", len(w.leadersBoard().queue.asked), 3+kinSpare)
+	expect.Equal(t, "with three open GPUs", len(w.composed().queue.asked), 3+kinSpare)
 	w.set(tenant("default", 0, 1))
-	got, _ := w.leadersBoard().Standing(7)
+	got, _ := w.composed().Standing(7)
 	expect.Equal(t, "the fourth under a limit of one", got, Standing{Position: 4, Queue: 8, OfKind: 4, Kind: 8})
 }
 
 func TestAFullRoundAsksEachKindBeforeAnyTwice(t *testing.T) {
 	w := twoMiningNodes(t)
 	w.submitSingles(3, "9")
-	b := w.leadersBoard()
+	b := w.composed()
 	q := &queue{base: b.base, kins: make([]kin, maxAsked-1)}
 	for i := range q.kins {
 		q.kins[i] = kin{spec: b.queue.kins[0].spec, members: b.queue.kins[0].members[:1]}
@@ -639,7 +639,7 @@ func TestAQueuedJobHearsOfTenantsThatHaveUsedLess(t *testing.T) {
 	w.finishOldest()
 	id := w.submit("job", 1, "2", of("red"))
 	w.submit("job", 1, "2", of("blue"))
-	why, _ := w.leadersBoard().queue.standingReason(id)
+	why, _ := w.composed().queue.standingReason(id)
 	ahead, _ := why.Value(workload.FigTenantsAhead)
 	expect.Equal(t, "tenants ahead", ahead, 1)
 }

@@ -17,10 +17,10 @@ func TestAQuotaWithoutAPriceIsSpentEvenly(t *testing.T) {
 		"no energy price":         {"2.2kWh", lostPrice, 200},
 	} {
 		w := newWorld(t, c.tariff, quotaSite(c.amount, "day"))
-		expect.Equal(t, "quotas without devices", w.leadersBoard().Quotas(), nil)
+		expect.Equal(t, "quotas without devices", w.composed().Quotas(), nil)
 		w.node("n1", "north", "g1", 4)
 		w.s.Book.Drawn = map[workload.SiteName]int64{"north": 0}
-		b := w.leadersBoard()
+		b := w.composed()
 		expect.Equal(t, name, b.Problem.Rows[0].Limit, c.want)
 		expect.Equal(t, "rule", b.rowText(0), "energyQuota of north")
 	}

@@ -91,7 +91,7 @@ func TestAFasterGPUAsksForALowerBid(t *testing.T) {
 	w := newWorld(t)
 	w.node("n1", "north", "g2", 1)
 	w.submit("job", 1, "1")
-	expect.Equal(t, "the bid at twice the speed", w.leadersBoard().bidFor(solve.Line{BidMicro: 1001}), 501)
+	expect.Equal(t, "the bid at twice the speed", w.composed().bidFor(solve.Line{BidMicro: 1001}), 501)
 }
 
 func TestAJobAtALossNamesTheFloorThatItServes(t *testing.T) {

@@ -132,7 +132,7 @@ func TestTheMostThatASiteCanDrawHeedsBansAndCaps(t *testing.T) {
 		w.node("a1", "north", "a1", 1)
 		w.node("n1", "north", "g1", 1)
 		w.submit("job", 1, "1")
-		b := w.leadersBoard()
+		b := w.composed()
 		expect.Equal(t, rule, b.inventory.most(&b.Problem, "north", 0), want)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 func TestADeviceRepeatsItsNeighbourOnlyIfNothingDiffers(t *testing.T) {
 	w := twoMiningNodes(t)
-	expect.Equal(t, "like miners", w.leadersBoard().inventory.repeats, []bool{false, true, true, true})
+	expect.Equal(t, "like miners", w.composed().inventory.repeats, []bool{false, true, true, true})
 	for name, edit := range map[string]func(*state.Device){
 		"class":       func(d *state.Device) { d.Memory++ },
 		"order":       func(d *state.Device) { d.Assigned.Option = "RVN" },

@@ -150,7 +150,7 @@ func TestReplicasSpreadOverThreeNodesAndThenPack(t *testing.T) {
 func TestStoppingAReplicaLosesItsDrainAndItsNextStart(t *testing.T) {
 	w := twoMiningNodes(t)
 	j := w.s.Jobs.At(w.serve(1, 1e6)[0])
-	b := w.leadersBoard()
+	b := w.composed()
 	var a state.Attempt
 	expect.Equal(t, "an unmeasured start", b.replicaStop(&j, a), saving(&j, a)+60_000)
 	j.Standing.Spare = true

@@ -259,11 +259,11 @@ func TestAWindowStaysWhereItWasGrantedWhileThatWorks(t *testing.T) {
 	w.node("n1", "north", "g1", 2)
 	w.node("n2", "north", "g2", 2)
 	for _, want := range []workload.NodeID{"n3", "n1", "n2"} {
-		b := w.leadersBoard()
+		b := w.composed()
 		expect.Equal(t, "node", b.inventory.devices[b.reservations.list[0].devices[0]].Node(), want)
 		w.drain(state.DrainTerms{}, want)
 	}
-	ws := w.leadersBoard().reservations
+	ws := w.composed().reservations
 	want := workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(2), workload.FigBestPlaceHas.Of(0))
 	expect.Equal(t, "without a node", ws.why(id, &ws.list[0]), want)
 }
@@ -302,7 +302,7 @@ func TestAWindowStopsAJobOnlyIfThatHelps(t *testing.T) {
 			w.judge("n2/0", sick(workload.InQuarantine))
 		}
 		w.pass(59 * time.Minute)
-		expect.Equal(t, name, len(w.leadersBoard().excluded.ends), c.stops)
+		expect.Equal(t, name, len(w.composed().excluded.ends), c.stops)
 	}
 }
 
@@ -325,7 +325,7 @@ func TestAJobKeepsOffTheNodesOfWindowsThatItOutlasts(t *testing.T) {
 		{6 * time.Hour, []int{0, 1}, 0},
 	} {
 		j := w.s.Jobs.At(w.submit("job", 1, "1", protectedFor(c.gone-leaving)))
-		ws := w.leadersBoard().reservations
+		ws := w.composed().reservations
 		expect.Equal(t, fmt.Sprint("closed nodes at ", c.gone), ws.closedTo(&j), c.closed)
 		room, window := ws.room(&j, 0)
 		expect.Equal(t, fmt.Sprint("room at ", c.gone), room, c.room)
@@ -333,7 +333,7 @@ func TestAJobKeepsOffTheNodesOfWindowsThatItOutlasts(t *testing.T) {
 		_, window = ws.room(&j, 1)
 		expect.Equal(t, "a window in another class", window, nil)
 	}
-	expect.Equal(t, "closed to a later window on that node", len(w.leadersBoard().reservations.closedTo(w.s.Jobs.Ref(1))), 0)
+	expect.Equal(t, "closed to a later window on that node", len(w.composed().reservations.closedTo(w.s.Jobs.Ref(1))), 0)
 }
 
 func TestProtectedJobsShareWhatAWindowLeaves(t *testing.T) {
@@ -343,7 +343,7 @@ func TestProtectedJobsShareWhatAWindowLeaves(t *testing.T) {
 		w.submit("pair", 2, bid, protectedFor(2*time.Hour))
 	}
 	w.submit("cheap", 1, "0.001")
-	refused := w.leadersBoard().solveShares(nil, decide.Budget{}).jobsInReservations()
+	refused := w.composed().solveShares(nil, decide.Budget{}).jobsInReservations()
 	expect.Equal(t, "the second pair and its replacement", slices.Sorted(maps.Keys(refused)), []workload.JobID{3, 4})
 }
 
@@ -361,7 +361,7 @@ func TestABusyGPUCountsAsRoomOnlyIfItsJobCouldLeaveInTime(t *testing.T) {
 		w.run()
 		w.mustReserve(1, c.in, time.Hour)
 		j := w.s.Jobs.At(w.submit("job", 1, "1", protectedFor(2*time.Hour)))
-		got, _ := w.leadersBoard().reservations.room(&j, 0)
+		got, _ := w.composed().reservations.room(&j, 0)
 		expect.Equal(t, name, got, c.want)
 	}
 }
@@ -371,7 +371,7 @@ func TestAStartingJobsProtectionBeginsAfterItsStart(t *testing.T) {
 		w := twoMiningNodes(t)
 		id := w.submit("job", 1, "1", protectedFor(protected))
 		w.step()
-		expect.Equal(t, "firm for", w.leadersBoard().tenureOf(w.s.Jobs.Ref(id)).firm.Sub(start), want)
+		expect.Equal(t, "firm for", w.composed().tenureOf(w.s.Jobs.Ref(id)).firm.Sub(start), want)
 	}
 }
 
@@ -402,7 +402,7 @@ func TestTheNodesOfWindowsAscendWhateverTheirOrderOfChoice(t *testing.T) {
 	w.mustReserve(2, time.Hour, time.Hour, gangPerNode(1))
 	w.mustReserve(2, 2*time.Hour, time.Hour, gangPerNode(1))
 	j := w.s.Jobs.At(w.submit("job", 1, "1", protectedFor(9*time.Hour)))
-	ws := w.leadersBoard().reservations
+	ws := w.composed().reservations
 	expect.Equal(t, "the window's nodes", ws.list[0].nodes, []int{0, 1})
 	expect.Equal(t, "closed nodes", ws.closedTo(&j), []int{0, 1})
 }
@@ -411,5 +411,5 @@ func TestAWindowMayEndWhereOneForWholeNodesBegins(t *testing.T) {
 	w := twoMiningNodes(t)
 	w.mustReserve(4, 2*time.Hour, time.Hour, gangPerNode(2))
 	w.mustReserve(4, time.Hour, time.Hour)
-	expect.Equal(t, "each GPU's first window", w.leadersBoard().reservations.keptFor, []int{0, 0, 0, 0})
+	expect.Equal(t, "each GPU's first window", w.composed().reservations.keptFor, []int{0, 0, 0, 0})
 }

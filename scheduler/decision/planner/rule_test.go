@@ -83,8 +83,6 @@ func (w *world) boardByRule(rule Rule) *Board {
 	return rule.Compose(nil, w.s.View(), w.at, w.at-w.ahead)
 }
 
-func (w *world) leadersBoard() *Board { return w.boardByRule(Rule{}) }
-
 func TestAReplayGetsItsShareOfAQuota(t *testing.T) {
 	w := newWorld(t, quotaSite("24kWh", "day"))
 	rule := Rule{From: start, Until: start.Add(2 * time.Hour)}
@@ -98,7 +96,7 @@ func TestOnlyADailyBudgetExcusesJobsFromTheQuotasPrice(t *testing.T) {
 	w.node("n1", "north", "g1", 8)
 	w.submit("job", 1, "1")
 	w.s.Book.Drawn = map[workload.SiteName]int64{"north": 0}
-	expect.Equal(t, "the leader's uplift", w.leadersBoard().uplift(0), 0)
+	expect.Equal(t, "the leader's uplift", w.composed().uplift(0), 0)
 	b := w.boardByRule(Rule{DailyBudget: true}.WithBudgets(w.s.View(), w.at))
 	want := workload.MulDiv(b.Quotas()["north"].MicroPerKWh, 280, 1000, workload.Up) // The job adds 280 W.
 	if got := b.uplift(0); got == 0 || got != want {

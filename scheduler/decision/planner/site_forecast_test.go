@@ -108,7 +108,7 @@ func TestWithoutAFutureThePlanIsTodays(t *testing.T) {
 
 func TestAForecastBeginsWithQuartersOfAnHour(t *testing.T) {
 	var got []int64
-	for _, s := range newWorld(t).leadersBoard().newForecaster("north").futureUntil(start+200*minute, false).Spans {
+	for _, s := range newWorld(t).composed().newForecaster("north").futureUntil(start+200*minute, false).Spans {
 		got = append(got, s.Seconds/60)
 	}
 	expect.Equal(t, "minutes", got, []int64{15, 15, 15, 15, 15, 15, 15, 15, 60, 20})
@@ -168,7 +168,7 @@ func TestAForecastGuessesUnpublishedPricesFromTheLatestWeeks(t *testing.T) {
 }
 
 func TestAForecastNeedsAPriceAndARuleThatLooksAhead(t *testing.T) {
-	expect.Equal(t, "without a price", len(newWorld(t, lostPrice).leadersBoard().terms.forecasts), 0)
+	expect.Equal(t, "without a price", len(newWorld(t, lostPrice).composed().terms.forecasts), 0)
 	expect.Equal(t, "myopic", len(newWorld(t).boardByRule(Rule{Myopic: true}).terms.forecasts), 0)
 }
 
@@ -176,7 +176,7 @@ func TestAForecastAddsTheExpectedTier(t *testing.T) {
 	w := newWorld(t, "{kind: Tariff, name: flat, currency: USD, charges: [{price: 0.2 USD/kWh, upTo: 9MWh}, {price: 0.05 USD/kWh, above: 9MWh}]}")
 	w.node("n1", "north", "g1", 1)
 	w.observe()
-	expect.Equal(t, "price", w.leadersBoard().terms.forecasts["north"].future.Spans[4].Price, 200_000)
+	expect.Equal(t, "price", w.composed().terms.forecasts["north"].future.Spans[4].Price, 200_000)
 }
 
 func TestAForecastCountsOnlyCoinsWithAPrice(t *testing.T) {

@@ -16,7 +16,7 @@ func TestASiteHeedsTheFirstOfItsOpenBans(t *testing.T) {
 		`{kind: Calendar, name: b, forbids: [mine, pool], window: {hours: "20:00-21:00"}}`,
 		"{kind: Calendar, name: c, forbids: [pool]}", "{kind: Calendar, name: d, forbids: [mine, pool]}",
 		"{kind: Calendar, name: e, forbids: [mine]}")
-	s := w.leadersBoard().sites
+	s := w.composed().sites
 	expect.Equal(t, "the ban on pools", s.byName["north"].pools, "c")
 	expect.Equal(t, "the ban on KAS", s.banOn("north", "KAS"), "d")
 }
@@ -26,29 +26,29 @@ func TestAnImplausibleEnergyPriceIsUnknown(t *testing.T) {
 		w := newWorld(t)
 		steps := map[workload.SiteName][]Step{"north": {{At: start, MicroPerKWh: micro, Known: true}}}
 		w.do(state.Command{Quotes: &state.QuotesObserved{Energy: steps}})
-		expect.Equal(t, fmt.Sprint(micro), w.leadersBoard().siteNow("north").known, want)
+		expect.Equal(t, fmt.Sprint(micro), w.composed().siteNow("north").known, want)
 	}
 }
 
 func TestAPriceCountsAsJustLostForADay(t *testing.T) {
-	expect.Equal(t, "a price that never was", newWorld(t, lostPrice).leadersBoard().sites.anyLost, false)
+	expect.Equal(t, "a price that never was", newWorld(t, lostPrice).composed().sites.anyLost, false)
 	w := newWorld(t)
 	w.pass(time.Hour)
 	w.set(lostPrice)
-	expect.Equal(t, "at first", w.leadersBoard().sites.anyLost, true)
+	expect.Equal(t, "at first", w.composed().sites.anyLost, true)
 	w.pass(24 * time.Hour)
-	expect.Equal(t, "a day later", w.leadersBoard().sites.anyLost, false)
+	expect.Equal(t, "a day later", w.composed().sites.anyLost, false)
 }
 
 func TestACallWithAStrikeBindsWhileThePriceIsUnknown(t *testing.T) {
 	w := newWorld(t, lostPrice, "{kind: Calendar, name: grid, reduce: {to: 1kW}, strike: {low: 90 USD/MWh, high: 250 USD/MWh}}")
-	expect.Equal(t, "cap", w.leadersBoard().siteNow("north").cap, 1000)
+	expect.Equal(t, "cap", w.composed().siteNow("north").cap, 1000)
 }
 
 func TestASiteWithoutADocumentHasNoCap(t *testing.T) {
 	w := newWorld(t, "{kind: Calendar, name: ban, territory: DE, forbids: [mine]}")
 	w.node("n1", "nowhere", "g1", 1)
-	expect.Equal(t, "cap", w.leadersBoard().Problem.Zones[0].CapW, decide.None)
+	expect.Equal(t, "cap", w.composed().Problem.Zones[0].CapW, decide.None)
 }
 
 func TestConditionsChangeWithBansOrdersAndPrices(t *testing.T) {

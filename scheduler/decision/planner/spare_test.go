@@ -124,7 +124,7 @@ func TestASpareStopsWithEveryTenthMiner(t *testing.T) {
 		"none stops":    {"99kW", "1m", 0},
 	} {
 		w.set(curtail(c.cap), "{kind: Cluster, name: default, currency: USD, minDwell: "+c.dwell+"}")
-		b := w.leadersBoard()
+		b := w.composed()
 		watts, named := b.whyFull(0, "", nil).Value(workload.FigKeptFreeForMinersThatMayNotObey)
 		expect.Equal(t, name, []int64{b.headroom.spare[0], watts}, []int64{c.want, c.want})
 		expect.Equal(t, name+": named", named, c.want > 0)

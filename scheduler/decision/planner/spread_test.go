@@ -24,7 +24,7 @@ func TestOnlyAFreeGPUThatPaysBindsAReplica(t *testing.T) {
 	for bid, want := range map[workload.Rate][][]int{30_000: nil, 30_001: {{0}, {1}, {0}, {1}}} { // Mining is worth a bid of 30,000.
 		w := twoMiningNodes(t)
 		w.serve(5, bid)
-		b := w.leadersBoard()
+		b := w.composed()
 		expect.Equal(t, "the nodes of five replicas", b.Inventory.Local, want)
 		expect.Equal(t, "when only money counts", b.recompose(terms{ageless: true}).Inventory.Local, nil)
 		expect.Equal(t, "when replicas are kept", b.recompose(terms{replicas: map[workload.JobID]bool{}}).Inventory.Local, nil)

@@ -21,7 +21,7 @@ func TestABoundJobHearsWhatItsNodesHaveFree(t *testing.T) {
 	w.drain(state.DrainTerms{}, "n2", "n3")
 	j := w.s.Jobs.At(w.submit("bound", 3, "1", ckpt("saved")))
 	j.CheckpointNodes = w.s.NodeIDs()
-	b := w.leadersBoard()
+	b := w.composed()
 	faulty := b.closed["n3"]
 	faulty.drained = false
 	b.closed["n3"] = faulty
@@ -33,7 +33,7 @@ func TestABoundJobHearsWhatItsNodesHaveFree(t *testing.T) {
 func TestABoundJobHearsItsStartIfTheJobsInItsWayHaveLimits(t *testing.T) {
 	for _, span := range []time.Duration{0, time.Hour} {
 		w, id, _, _ := exchangeable(t, "1", protectedFor(time.Hour), limit(span))
-		why := w.leadersBoard().offering.waits[id]
+		why := w.composed().offering.waits[id]
 		_, dated := why.Value(workload.FigStartsBy)
 		expect.Equal(t, "code", why.Code, workload.CodeDataLocal)
 		expect.Equal(t, fmt.Sprint("a start behind limits of ", span), dated, span > 0)

@@ -17,7 +17,7 @@ func TestKnownHoursOfProfitLengthenOnlyAnOpenHorizon(t *testing.T) {
 		"a written horizon":    {cluster(""), ban, false},
 		"no known end":         {open, southSite, false},
 	} {
-		b := twoMiningNodes(t, withWarmup, c.cluster, c.rule).leadersBoard()
+		b := twoMiningNodes(t, withWarmup, c.cluster, c.rule).composed()
 		want := b.horizonMinutes()
 		expect.Equal(t, name+": another coin", b.Problem.Mining[1].HorizonMinutes, want)
 		if c.lengthens {

@@ -69,7 +69,7 @@ func TestAPeriodIsPacedByPricesOnlyWithAForecast(t *testing.T) {
 	for _, keys := range []string{"max: 50%", "min: 50%"} {
 		w := newWorld(t, dearAfternoon, southSite, targetHaving("use: mining, measure: devices, per: day, scope: {site: north}, "+keys))
 		w.node("n1", "north", "g1", 4)
-		expect.Equal(t, keys+" in the dear hours", w.leadersBoard().rows[0].amount, 0)
+		expect.Equal(t, keys+" in the dear hours", w.composed().rows[0].amount, 0)
 		expect.Equal(t, keys+" at an even pace", w.boardByRule(Rule{Myopic: true}).rows[0].amount, 2)
 	}
 }

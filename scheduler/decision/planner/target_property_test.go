@@ -118,7 +118,7 @@ func TestNoTargetParksADeviceWithoutMakingRoom(t *testing.T) {
 	t.Parallel()
 	seeds := uint64(3000)
 	if testing.Short() {
-		seeds = 300
+		seeds = 100
 	}
 	for seed := range seeds {
 		rng := rand.New(rand.NewPCG(seed, 0))

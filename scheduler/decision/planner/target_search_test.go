@@ -47,7 +47,7 @@ func TestTheSearchForACeilingCountsDevicesAndKeepsItsFirstPlan(t *testing.T) {
 	w := newWorld(t, peakDoc("1"), targetHaving("use: mining, measure: power, max: 50%"))
 	w.node("n1", "north", "g1", 4)
 	w.submitSingles(4, "0.01")
-	r := w.leadersBoard().recompose(terms{sides: map[workload.SiteName]side{"north": {beyond: 1}}}).solveShares(nil, decide.Budget{})
+	r := w.composed().recompose(terms{sides: map[workload.SiteName]side{"north": {beyond: 1}}}).solveShares(nil, decide.Budget{})
 	expect.Equal(t, "GPUs for other work", r.Board.Problem.Rows[0].Limit, 2)
 	first := r.withoutShares
 	expect.Equal(t, "the draw without the share", first.draw, []int64{800})

@@ -27,7 +27,7 @@ func TestASupplySeatsTheTargetsJobsFirstAndThenTheBestPaid(t *testing.T) {
 	w.submit("gainless", 1, "0.03", ofLab(time.Hour))
 	kas := lookahead.Work{Watts: 180, Gross: 25_000, Amount: 1, Mines: true}
 	job := func(gross int64) lookahead.Work { return lookahead.Work{Watts: 280, Gross: gross, Amount: 1} }
-	expect.Equal(t, "lots", supplyOfNorth(w.leadersBoard()), []lookahead.Lot{
+	expect.Equal(t, "lots", supplyOfNorth(w.composed()), []lookahead.Lot{
 		{Now: 1e6, Later: 1e6, Other: []lookahead.Work{kas}, Counted: []lookahead.Work{job(30_000)}},
 		{Now: 2e6, Later: 0.2e6, Other: []lookahead.Work{kas, job(3e6)}},
 		{Now: 1e6, Later: 1e6, Other: []lookahead.Work{kas, job(2e6)}},

@@ -9,7 +9,7 @@ import (
 
 func TestRoundsShareATopologyUntilADeviceMoves(t *testing.T) {
 	w := twoMiningNodes(t)
-	last := w.leadersBoard()
+	last := w.composed()
 	for name, c := range map[string]struct {
 		edit   func(*state.Device)
 		shared bool

@@ -117,7 +117,8 @@ type civilDate struct {
 func civilDateOf(t time.Time, back int) civilDate {
 	y, m, d := t.Date()
 	day := time.Date(y, m, d-back, 0, 0, 0, 0, time.UTC)
-	return civilDate{day, day.Format(time.DateOnly)}
+	text, _, _ := strings.Cut(day.Format(time.RFC3339), "T") // Go has a fast path for this layout alone.
+	return civilDate{day, text}
 }
 
 // weekday counts from Monday.

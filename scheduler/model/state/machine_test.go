@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -410,6 +412,11 @@ func TestStateMachine(t *testing.T) {
 		cut := rapid.IntRange(0, 100).Draw(t, "cut")
 		var view *View
 		var seen string
+		checkView := func() {
+			if got := asText(t, view); view != nil && got != seen {
+				t.Fatalf("a view changed after it was taken:\ngot  %s\nwant %s", got, seen)
+			}
+		}
 		var snapshot *State
 		var snapped []byte
 		for step := range rapid.SampledFrom([]int{1, 10, 50, 100, 150}).Draw(t, "steps") {
@@ -429,7 +436,7 @@ func TestStateMachine(t *testing.T) {
 			} else if r.Error != "" && asText(t, strip(before)) != asText(t, strip(m.s.View())) {
 				t.Fatalf("a refused command changed something: %+v", r)
 			}
-			if v := m.s.View(); asText(t, v.Jobs) != asText(t, m.s.Jobs) || asText(t, v.Devices) != asText(t, m.s.Devices) || asText(t, v.Nodes) != asText(t, m.s.Nodes) {
+			if v := m.s.View(); !sameEntries(v.Jobs, m.s.Jobs) || !sameEntries(v.Devices, m.s.Devices) || !sameEntries(v.Nodes, m.s.Nodes) {
 				t.Fatalf("a view is out of date after %s", asText(t, c))
 			}
 			for _, refusal := range r.Refused {
@@ -460,14 +467,13 @@ func TestStateMachine(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if view != nil && asText(t, view) != seen {
-				t.Fatalf("a view changed after it was taken, by %s", asText(t, c))
-			}
 			if view == nil || m.chance(20) {
+				checkView()
 				view, m.stale = m.s.View(), view
 				seen = asText(t, view)
 			}
 		}
+		checkView()
 		if snapshot != nil && !bytes.Equal(save(plain, snapshot), snapped) {
 			t.Fatalf("a snapshot changed after it was taken:\n%s\n%s", save(plain, snapshot), snapped)
 		}
@@ -540,6 +546,10 @@ func unreached(reached map[string]int) []string {
 		"attempt reserved", "attempt starting", "attempt running", "attempt stopping", "attempt exited", "attempt preempted", "attempt lost",
 		"refused was given to something else meanwhile", "refused another part of its group no longer applies"},
 		func(what string) bool { return reached[what] > 0 })
+}
+
+func sameEntries[K ~uint64 | ~string, V any](a, b *Table[K, V]) bool {
+	return reflect.DeepEqual(maps.Collect(a.Refs()), maps.Collect(b.Refs()))
 }
 
 func asText(t *rapid.T, v any) string {

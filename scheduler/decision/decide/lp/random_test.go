@@ -278,6 +278,9 @@ func costless(t testing.TB, m *Model) Status {
 }
 
 func TestAgreesWithClp(t *testing.T) {
+	if testing.Short() {
+		t.Skip("not with -short: it runs clp for every instance")
+	}
 	if _, err := exec.LookPath("clp"); err != nil {
 		t.Skip("clp is not installed (Debian: coinor-clp)")
 	}
