@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -26,9 +27,7 @@ const monitoring = "../../deploy/monitoring/"
 // tool finds a program of Debian's prometheus.
 func tool(t *testing.T, name string) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skipf("not with -short: it runs %s", name)
-	}
+	testenv.LongOnly(t, "it runs "+name)
 	path, err := exec.LookPath(name)
 	if err != nil {
 		t.Skipf("%s is not installed (Debian: prometheus)", name)

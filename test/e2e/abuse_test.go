@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // What one client may do to a server, and what the others notice of it: promised are 128 MiB
@@ -49,7 +50,7 @@ func (s *server) memory(t testing.TB, name string) int64 {
 // TestAbuseIsRefused has a server of its own treated as by people who mean no good, or whose
 // script runs wild, while somebody else works.
 func TestAbuseIsRefused(t *testing.T) {
-	longOnly(t, "it times calls for half a minute, with no other test beside it")
+	testenv.LongOnly(t, "it times calls for half a minute, with no other test beside it")
 	h := newHome(t)
 	c := lone(h)
 	s := c.servers[0]

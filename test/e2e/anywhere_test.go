@@ -7,13 +7,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // The module as it is in this checkout is published as a tag of a repository on this
 // machine. `go install` finds it under its address, in an empty folder with an empty
 // module cache, and the demo's errands work with nothing but what it installed.
 func TestInstallFromAnywhere(t *testing.T) {
-	longOnly(t, "it compiles the program again")
+	testenv.LongOnly(t, "it compiles the program again")
 	t.Parallel() // it compiles while others wait
 	for _, tool := range []string{"git", "go"} {
 		if _, err := exec.LookPath(tool); err != nil {

@@ -3,11 +3,13 @@ package e2e
 import (
 	"strings"
 	"testing"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // People steer jobs, nodes and services in the dashboard alone. The demo's story provides the sick machine.
 func TestBrowserActions(t *testing.T) {
-	longOnly(t, "a browser keeps both processors busy, so it runs alone")
+	testenv.LongOnly(t, "a browser keeps both processors busy, so it runs alone")
 	d := startDev(t, newHome(t))
 	d.steady("0.03")
 	u := &pageUser{page: openChromium(t, d.home), d: d}

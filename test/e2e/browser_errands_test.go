@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // People find, do and undo things by mouse and by keyboard, in three or four clicks.
 func TestBrowserErrands(t *testing.T) {
-	longOnly(t, "a browser keeps both processors busy, so it runs alone")
+	testenv.LongOnly(t, "a browser keeps both processors busy, so it runs alone")
 	d := startDemo(t)
 	d.steady("0.03")
 	d.settled(t, 3, 17)

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // A finance lead sets targets in GPUs, in power and in hours of the month, raises one, and reads its month.
 func TestBrowserSetsEverySortOfTarget(t *testing.T) {
-	longOnly(t, "a browser keeps both processors busy, so it runs alone")
+	testenv.LongOnly(t, "a browser keeps both processors busy, so it runs alone")
 	d := startDev(t, newHome(t))
 	u := &pageUser{page: openChromium(t, d.home), d: d}
 	u.look(1440, 1500, "light")

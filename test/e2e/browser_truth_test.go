@@ -11,11 +11,13 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // The page says no more than it knows, and the command line says the same.
 func TestBrowserSaysWhatItKnows(t *testing.T) {
-	longOnly(t, "a browser keeps both processors busy, so it runs alone")
+	testenv.LongOnly(t, "a browser keeps both processors busy, so it runs alone")
 	h := newHome(t)
 	d := startDemoIn(t, h, "--data-dir", h.path("kept"))
 	d.steady("0.03")

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // A failure is a section of admin/troubleshooting.md while a test plays it.
@@ -257,7 +259,7 @@ func TestEveryFailureOfThePageHasAPlay(t *testing.T) {
 // Each failure of admin/troubleshooting.md strikes a cluster that `cluster init` has built. The signs and
 // the fix come from the page. Its etcd is separate, because an embedded one needs no fix.
 func TestTheFailuresOfThePage(t *testing.T) {
-	longOnly(t, "thirteen failures strike a company's cluster")
+	testenv.LongOnly(t, "thirteen failures strike a company's cluster")
 	t.Parallel() // in a network of its own
 	c := install(t, "n07", "own", func(m *machine) {
 		if m.name == "s3" { // a disk that the test can fill

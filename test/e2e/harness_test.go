@@ -67,14 +67,6 @@ func shortOr[T any](short, long T) T {
 	return long
 }
 
-// longOnly leaves a test to make test-all.
-func longOnly(t testing.TB, why string) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("not with -short: " + why)
-	}
-}
-
 func buildAndRun(m *testing.M) int {
 	// Short, as Unix sockets below it allow about a hundred bytes of path.
 	dir, err := os.MkdirTemp("", "sle2e-")

@@ -9,13 +9,14 @@ import (
 	"time"
 
 	cdppage "github.com/chromedp/cdproto/page"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 var pictures = flag.String("pictures", "", "directory in which TestTheDemoFillsEveryPage saves the manual's pictures")
 
 // No page is empty in the demo, and the first one shows a gain. The manual's pictures show these pages.
 func TestTheDemoFillsEveryPage(t *testing.T) {
-	longOnly(t, "a browser keeps both processors busy, so it runs alone")
+	testenv.LongOnly(t, "a browser keeps both processors busy, so it runs alone")
 	d := startDev(t, newHome(t))
 	u := &pageUser{page: openChromium(t, d.home), d: d}
 	u.look(1366, 1080, "light")

@@ -19,6 +19,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // shellJob is a job of one GPU that runs a script.
@@ -29,7 +31,7 @@ func shellJob(name, script string) string {
 // Each generator builds a client from the address of the description, without a token. That
 // client submits a job, and reads its log of many pieces, the fleet and an error.
 func TestGeneratedClients(t *testing.T) {
-	longOnly(t, "it runs four generators and their compilers")
+	testenv.LongOnly(t, "it runs four generators and their compilers")
 	t.Parallel()
 	tools, err := filepath.Abs("../tools/generators")
 	if err != nil {

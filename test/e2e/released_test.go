@@ -20,6 +20,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/released"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // building lets tests take turns, so that each release is built once.
@@ -89,7 +90,7 @@ func buildReleased(commit, program string) error {
 // released puts the released program into a home and returns its path.
 func (h *home) released(r released.Release) string {
 	h.t.Helper()
-	longOnly(h.t, "it builds a release")
+	testenv.LongOnly(h.t, "it builds a release")
 	from, err := releasedProgram(r.Commit)
 	if errors.As(err, new(missing)) {
 		h.t.Skipf("no released program: %v", err)

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // blocksOf returns the commands of a page's section, block by block: those in fences and those
@@ -156,7 +158,7 @@ var worstDaysEtcd = flag.String("etcd", "embedded", "the etcd of TestTheWorstDay
 // The worst days of a cluster, one after the other. Every command of a rescue is typed as its
 // page has it.
 func TestTheWorstDays(t *testing.T) {
-	longOnly(t, "a company's cluster is moved, lost and restored")
+	testenv.LongOnly(t, "a company's cluster is moved, lost and restored")
 	t.Parallel() // in a network of its own
 	c := install(t, "n1", *worstDaysEtcd, func(m *machine) {
 		if m.name != "n1" {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -156,9 +157,7 @@ func (d *sharedSite) judge() {
 }
 
 func TestADayBesideAnAIHall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("not with -short: a whole day, second by second")
-	}
+	testenv.LongOnly(t, "a whole day, second by second")
 	t.Parallel()
 	d := newSharedSite(t, "stale: 30s")
 	d.play(24)
@@ -166,9 +165,7 @@ func TestADayBesideAnAIHall(t *testing.T) {
 }
 
 func TestAMorningBehindATransformer(t *testing.T) {
-	if testing.Short() {
-		t.Skip("not with -short: seven hours, second by second")
-	}
+	testenv.LongOnly(t, "seven hours, second by second")
 	t.Parallel()
 	d := newSharedSite(t, "transformer: t1, otherPeak: 170kW")
 	d.play(7)

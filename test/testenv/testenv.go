@@ -18,6 +18,14 @@ func NeedPrograms(t testing.TB, names ...string) {
 	}
 }
 
+// LongOnly leaves the test to make test-all.
+func LongOnly(t testing.TB, why string) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("not with -short: " + why)
+	}
+}
+
 // Race reports whether the tests run under the race detector.
 func Race() bool {
 	info, _ := debug.ReadBuildInfo()

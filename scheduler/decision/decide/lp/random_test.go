@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 var instances = flag.Int("instances", 300, "random instances to compare with clp")
@@ -278,9 +280,7 @@ func costless(t testing.TB, m *Model) Status {
 }
 
 func TestAgreesWithClp(t *testing.T) {
-	if testing.Short() {
-		t.Skip("not with -short: it runs clp for every instance")
-	}
+	testenv.LongOnly(t, "it runs clp for every instance")
 	if _, err := exec.LookPath("clp"); err != nil {
 		t.Skip("clp is not installed (Debian: coinor-clp)")
 	}
