@@ -40,14 +40,11 @@ func Ramps(limit int64, loads []Load) []Ramp {
 		return nil
 	}
 	out, meter := make([]Ramp, len(loads)), make([]int64, len(loads))
-	alone := func(i int) bool { return meter[i] > limit*2/5 } // Its step needs a minute of its own.
+	alone := func(i int) bool { return loads[i].startsAlone(limit) }
+	steps := rampSteps(limit, loads)
 	var most int64
 	for i, l := range loads {
-		if l.Largest <= 0 {
-			continue
-		}
-		// A step is about a second's worth of the node's share, in whole devices.
-		out[i].Step = l.Largest * max(MulDiv(limit/60, l.Watts, total, Down)/l.Largest, 1)
+		out[i].Step = steps[i]
 		meter[i] = l.PUE.Of(out[i].Step, Up)
 		if !alone(i) {
 			most = max(most, meter[i])
@@ -79,6 +76,32 @@ func Ramps(limit int64, loads []Load) []Ramp {
 		}
 	}
 	return out
+}
+
+// startsAlone reports whether the node's largest device needs a minute of its own.
+func (l Load) startsAlone(limit int64) bool { return l.PUE.Of(l.Largest, Up) > limit*2/5 }
+
+// rampSteps returns each node's step, in whole devices. The nodes share a second's worth of the limit. Beside a
+// device that starts alone their turns lie minutes apart, so they share a quarter of the limit.
+func rampSteps(limit int64, loads []Load) []int64 {
+	shared := limit / 60
+	var total int64
+	for _, l := range loads {
+		if l.startsAlone(limit) {
+			shared = limit / 4
+		} else {
+			total += l.PUE.Of(l.Watts, Up)
+		}
+	}
+	steps := make([]int64, len(loads))
+	for i, l := range loads {
+		steps[i] = l.Largest
+		if l.Largest > 0 && !l.startsAlone(limit) {
+			share := MulDiv(min(shared, total), l.Watts, total, Down)
+			steps[i] *= max(share/l.Largest, 1)
+		}
+	}
+	return steps
 }
 
 // RampGap returns how long nothing else may start before and after a step outside the nodes' turns, such

@@ -51,6 +51,18 @@ func TestARampIsUsed(t *testing.T) {
 	}
 }
 
+func TestGPUsBesideASICsStartSeveralInATurn(t *testing.T) {
+	gpus := Load{Watts: 2400, Largest: 300, PUE: One}
+	asics := Load{Watts: 6000, Largest: 3000, PUE: One}
+	ramps := Ramps(5000, []Load{gpus, asics})
+	if got := ramps[0]; got.Step != 1200 || got.Every > 160_000 {
+		t.Errorf("GPUs: got %+v, want four of them within 160 s", got)
+	}
+	if got := ramps[1]; got.Step != 3000 {
+		t.Errorf("ASICs: got %+v, want one in a turn", got)
+	}
+}
+
 func TestStepsWithTheirRoomKeepTheRamp(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		limit := rapid.Int64Range(1000, 300_000).Draw(t, "limit")
