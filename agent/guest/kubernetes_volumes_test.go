@@ -35,7 +35,7 @@ func TestTheListsOfVolumesServeForTenSeconds(t *testing.T) {
 		k.kubectl = failingAt("/persistentvolumes?", k.kubectl)
 		time.Sleep(storageTTL)
 		expect.Equal(t, "by the old lists", k.reachesVolumes(t.Context(), &kubeNode{}, p), false)
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		expect.Equal(t, "without a list", k.reachesVolumes(t.Context(), &kubeNode{}, p), true)
 	})
 }

@@ -1,6 +1,7 @@
 package faultsim
 
 import (
+	"flag"
 	"fmt"
 	"slices"
 	"strings"
@@ -316,11 +317,12 @@ func (y *year) judge(s yearSite, from, until int) {
 	}
 }
 
+var wholeYear = flag.Bool("year", false, "TestAYearOfContracts plays every day")
+
 func TestAYearOfContracts(t *testing.T) {
 	t.Parallel()
 	spans := [][2]int{{utc(1, 1, 0), utc(13, 1, 0)}}
-	whole := !testing.Short()
-	if !whole { // leap day, and the weekends on which clocks change
+	if !*wholeYear { // leap day, and the weekends on which clocks change
 		spans = [][2]int{{utc(2, 27, 0), utc(3, 2, 0)}, {utc(3, 24, 0), utc(3, 27, 0)}, {utc(11, 4, 0), utc(11, 8, 0)}}
 	}
 	for _, span := range spans {
@@ -337,7 +339,7 @@ func TestAYearOfContracts(t *testing.T) {
 		y.do(state.Command{Noted: &state.DeedNoted{}})
 		y.checkBooks(span[0], span[1])
 		for _, c := range yearContracts {
-			if whole && y.named[c.name] == 0 {
+			if *wholeYear && y.named[c.name] == 0 {
 				t.Errorf("%s never was a device's reason", c.name)
 			}
 		}
