@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/agent/diversion"
 	"github.com/sluice-project/sluice/agent/stratum"
 	"github.com/sluice-project/sluice/agent/stratum/practice"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -42,9 +43,7 @@ func practicePool(t *testing.T) *practice.Pool {
 // Both miners stay connected to both pools, and take the same fee. Only one declares it.
 func TestAMinerThatTakesMoreThanItsFeeIsStopped(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("the practice miner reports its first hashrate after 10 s")
-	}
+	testenv.LongOnly(t, "the practice miner reports its first hashrate after 10 s")
 	l := newLeader(t)
 	c := config(t.TempDir(), l.address)
 	c.PollMiners, c.CheckPayouts = 50*time.Millisecond, 100*time.Millisecond

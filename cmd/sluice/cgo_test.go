@@ -5,14 +5,14 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // Where there is no C compiler the program builds as well. All of it is found without
 // cgo, and what cgo makes different is compiled; the rest is the same either way.
 func TestBuildsWithoutCgo(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compiles a part of the program again")
-	}
+	testenv.LongOnly(t, "compiles a part of the program again")
 	t.Parallel()
 	run := func(cgo string, args ...string) string {
 		t.Helper()

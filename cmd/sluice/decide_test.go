@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // undetermined lists what the two files cannot tell apart: nothing in problem
@@ -106,9 +107,7 @@ func cut(p decide.Problem) decide.Problem {
 
 // Each leaf of result.json, changed by itself, is refused.
 func TestVerifyRefusesEachChangedLeaf(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a campaign over every number of three results")
-	}
+	testenv.LongOnly(t, "a campaign over every number of three results")
 	t.Parallel()
 	dir := t.TempDir()
 	problem, result := filepath.Join(dir, "problem.json"), filepath.Join(dir, "result.json")

@@ -256,7 +256,7 @@ func TestEachShedHasItsOwnOldReadings(t *testing.T) {
 func TestASmallFallOfNoisyLoadsMustLastFiveMinutes(t *testing.T) {
 	l := newLoop(&config.Meter{Measures: config.MeasuresImport}, second(0))
 	l.boundAfter(0, 0, 91_000)
-	for s := 1; s <= 300; s++ { // The readings waver by 100 W, so the margin is 300 workload.
+	for s := 1; s <= 300; s++ { // The readings waver by 100 W, so the margin is 300 W.
 		expect.Equal(t, fmt.Sprint("at second ", s), l.boundAfter(s, 0, int64(90_000-s%2*100)), 9000)
 	}
 	expect.Equal(t, "then", l.boundAfter(301, 0, 89_900), 9700)

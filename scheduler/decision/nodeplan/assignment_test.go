@@ -85,7 +85,7 @@ func TestANodeProbesEachAvoidedChoiceOnce(t *testing.T) {
 }
 
 func TestAComingCapLeavesMinersWhatOthersDoNotNeed(t *testing.T) {
-	// The idle GPU and the miner's rest take 40 workload. The job takes 600 W in another hall.
+	// The idle GPU and the miner's rest take 40 W. The job takes 600 W in another hall.
 	for scope, watts := range map[string]string{"site: north": "740W", "site: north, hall: h": "140W", "site: north, hall: h, rack: r": "140W"} {
 		v := busyNodes(t, `{kind: Override, name: call, reason: test, scope: {`+scope+`}, power: {to: `+watts+`}, from: "2026-01-15T14:00:00Z", until: "2026-01-15T15:00:00Z"}`)
 		v.Nodes.Ref("n1").Hall = "h"

@@ -307,7 +307,7 @@ func TestAPlanNamesTheJobsOfRemovedTenants(t *testing.T) {
 	expect.Equal(t, "removed", planFor(v, "n1").Removed, map[workload.TenantName]workload.JobID{"red": 7})
 }
 
-// leaveAsFound turns n1/1 into an ASIC that no miner of the policy can drive. It may draw 300 workload.
+// leaveAsFound turns n1/1 into an ASIC that no miner of the policy can drive. It may draw 300 W.
 func leaveAsFound(v *state.View) *state.Device {
 	d := v.Devices.Ref("n1/1")
 	d.Kind, d.Sim, d.Driver, d.Reason.Code = workload.ASIC, false, "cgminer", workload.CodeNoProfile

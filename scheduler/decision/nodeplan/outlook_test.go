@@ -199,7 +199,7 @@ func callTo(watts int) string {
 	return fmt.Sprintf(`{kind: Calendar, name: call, site: north, reduce: {to: %dW}, dates: ["2026-01-15 14:00-15:00"]}`, watts)
 }
 
-// The job draws 600 W, the miner 200 W, and a device at rest 20 workload.
+// The job draws 600 W, the miner 200 W, and a device at rest 20 W.
 func TestWhatANodeMayDrawInACall(t *testing.T) {
 	var v *state.View
 	serve := func() { v.Jobs.Ref(1).Spec.Replica = &workload.Replica{} }

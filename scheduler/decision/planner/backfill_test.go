@@ -24,7 +24,7 @@ func TestAWeakerJobTakesHeldGPUsOnlyIfItEndsInTime(t *testing.T) {
 		w := newWorld(t)
 		w.nodeBusyFor("n1", "g1", 2, c.runs)
 		w.submit("gang", 2, "2")
-		id := w.submit("small", 1, c.bid, limitedTo(c.limit))
+		id := w.submit("small", 1, c.bid, limit(c.limit))
 		expect.Equal(t, name, w.composed().gangHolds.admittedWidth(id, 0), c.want)
 	}
 }
@@ -49,7 +49,7 @@ func TestWeakerJobsShareWhatTheHoldsLeaveByStrength(t *testing.T) {
 	w.node("other", "north", "g2", 1)
 	w.run()
 	w.submit("first-gang", 4, "9", gangPerNode(4))
-	w.submit("second-gang", 4, "7", gangPerNode(4), limitedTo(time.Minute))
+	w.submit("second-gang", 4, "7", gangPerNode(4), limit(time.Minute))
 	last := w.submit("last", 1, "1")
 	elastic := w.submit("elastic", 1, "2", func(s *workload.Spec) { s.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2, Step: 1} })
 	between := w.submit("between", 1, "8")

@@ -44,7 +44,7 @@ func TestADeviceSaysIfAHigherBidWouldWinAnotherGPU(t *testing.T) {
 
 func TestNoBidIsNamedThatTheBudgetCannotPay(t *testing.T) {
 	w := worldOfG1(t, 1, "{kind: Tenant, name: default, budget: 0.25 USD/month}")
-	w.submit("outbid", 1, "0.02", limitedTo(10*time.Hour))
+	w.submit("outbid", 1, "0.02", limit(10*time.Hour))
 	why := alternativesByUse(w.explainedDevice("n1/0"))["job 1"].Reason
 	expect.Equal(t, "reason", why.Code, workload.CodePrice)
 	expect.Equal(t, "figures", why.Without(workload.FigPricesAsk, workload.FigWouldStartAt).Figures, why.Figures)

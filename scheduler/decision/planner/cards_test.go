@@ -106,7 +106,7 @@ func TestGangsThatWaitForAPriceNeedNoGPUs(t *testing.T) {
 	w.submit("single", 1, "0.01")
 	w.submit("starts", 2, "1")
 	outbid := w.submit("outbid", 2, "0.01")
-	delayed := w.submit("delayed", 2, "1", limitedTo(time.Hour), w.due(10*time.Hour))
+	delayed := w.submit("delayed", 2, "1", limit(time.Hour), w.due(10*time.Hour))
 	got := map[workload.JobID]workload.Code{}
 	for id, why := range w.decidedRound().outbidGangs() {
 		got[id] = why.Code

@@ -190,7 +190,7 @@ func TestAJobsLeadCoversItsGraceAndItsStart(t *testing.T) {
 	runs := w.submit("runs", 1, "1")
 	w.run()
 	w.patchJob(runs, func(j *state.Job) { j.Attempts[0].Grace = time.Minute })
-	queued, brief := w.submit("queued", 1, "1"), w.submit("brief", 1, "1", limitedTo(time.Minute))
+	queued, brief := w.submit("queued", 1, "1"), w.submit("brief", 1, "1", limit(time.Minute))
 	b := w.composed()
 	for id, want := range map[workload.JobID]time.Duration{
 		runs: time.Minute, queued: workload.DefaultGrace + startMargin, brief: workload.DefaultGrace + time.Minute,

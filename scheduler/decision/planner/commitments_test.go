@@ -11,7 +11,7 @@ import (
 func TestAReservationTakesFromTheBudgetUntilItsWindowEnds(t *testing.T) {
 	w := newWorld(t, `{kind: Tenant, name: default, budget: 10 USD/month}`)
 	w.node("n1", "north", "g2", 1)
-	j := w.s.Jobs.Ref(w.submit("j", 1, "1", limitedTo(time.Hour)))
+	j := w.s.Jobs.Ref(w.submit("j", 1, "1", limit(time.Hour)))
 	j.Reserved, j.Spec.NotBefore = []workload.DeviceID{"n1/0"}, w.at.Add(time.Hour)
 	for at, want := range map[workload.Instant]workload.Money{w.at: 2e6, w.at.Add(2 * time.Hour): 0} {
 		expect.Equal(t, "committed", Budgets(w.s.View(), w.s.Effective(), at, at)["default"].committed.now, want)

@@ -24,7 +24,7 @@ func TestTheExpectedLoadHasTheJobsThatRunOrCouldStart(t *testing.T) {
 	w.node("n1", "north", "g1", 4)
 	w.submit("runs", 1, "1")
 	w.run()
-	w.submit("short", 2, "3", limitedTo(5*time.Hour))
+	w.submit("short", 2, "3", limit(5*time.Hour))
 	w.submit("wide", 4, "1")
 	w.submit("cheap", 1, "0.01")
 	step := w.energyStep()

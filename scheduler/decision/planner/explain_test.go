@@ -120,7 +120,7 @@ func TestACoinThatMustStopNamesTheBanOrTheMissingPrice(t *testing.T) {
 func TestADeviceListsItsOwnJobAndThoseThatCouldHaveIt(t *testing.T) {
 	w := worldOfG1(t, 4)
 	w.node("n2", "north", "g2", 1)
-	own := w.submit("own", 2, "1", gangOfModel("g1"), limitedTo(time.Hour))
+	own := w.submit("own", 2, "1", gangOfModel("g1"), limit(time.Hour))
 	w.submit("neighbour", 1, "1", gangOfModel("g1"))
 	w.run()
 	starts := w.submit("starts", 1, "0.5", gangOfModel("g1"), func(s *workload.Spec) { s.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2, Step: 1} })

@@ -25,7 +25,7 @@ func TestAForecastWaitsForAGangsShareOfEachNode(t *testing.T) {
 		for n, limits := range [][2]time.Duration{c.n1, c.n2} {
 			w.node(fmt.Sprint("n", n+1), "north", "g1", 2)
 			for _, hours := range limits {
-				w.submit("runs", 1, "1", limitedTo(hours*time.Hour), protectedFor(9*time.Hour))
+				w.submit("runs", 1, "1", limit(hours*time.Hour), protectedFor(9*time.Hour))
 			}
 			w.run()
 		}

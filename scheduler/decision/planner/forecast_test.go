@@ -52,7 +52,7 @@ func TestAForecastServesTheStrongestJobOnTheFirstSuitableGPU(t *testing.T) {
 	w := newWorld(t)
 	w.nodeBusyFor("n1", "g1", 2, 2, 3)
 	w.nodeBusyFor("n2", "g2", 1, 1)
-	long := limitedTo(10 * time.Hour)
+	long := limit(10 * time.Hour)
 	third, second := w.submit("third", 1, "1", long), w.submit("second", 1, "2", long)
 	first := w.submit("first", 1, "3", long, gangOfModel("g1"))
 	bound, capped := w.submitBound(1, "4", "n1"), w.submit("capped", 1, "5", long)

@@ -14,7 +14,7 @@ func (w *world) nodeBusyFor(name, model string, gpus int, hours ...time.Duration
 	w.t.Helper()
 	w.node(name, "north", model, gpus)
 	for _, h := range hours {
-		w.submit("runs", 1, "1", limitedTo(h*time.Hour), protectedFor(48*time.Hour), gangOfModel(workload.ModelName(model)))
+		w.submit("runs", 1, "1", limit(h*time.Hour), protectedFor(48*time.Hour), gangOfModel(workload.ModelName(model)))
 	}
 	w.run()
 }
@@ -106,7 +106,7 @@ func TestAJobWhoseTurnHasComeHoldsEvenFreeGPUs(t *testing.T) {
 	expect.Equal(t, "before its turn", w.holdsWithoutOwners(), nil)
 	w.pass(time.Minute)
 	expect.Equal(t, "at its turn", w.holdsWithoutOwners(), []hold{{width: 1, free: 1, kept: 1, at: w.at}})
-	w.submit("critical", 1, "1", w.due(time.Minute), limitedTo(time.Minute))
+	w.submit("critical", 1, "1", w.due(time.Minute), limit(time.Minute))
 	expect.Equal(t, "holds with a critical job", len(w.holdsWithoutOwners()), 2)
 }
 

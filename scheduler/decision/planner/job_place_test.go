@@ -12,10 +12,6 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func limitedTo(d time.Duration) func(*workload.Spec) {
-	return func(s *workload.Spec) { s.Limits.Time = d }
-}
-
 func TestAQuoteNamesItsGPUsAndItsPay(t *testing.T) {
 	w := newWorld(t)
 	w.node("n1", "north", "g2", 3)
@@ -42,7 +38,7 @@ func TestAQuoteNamesItsGPUsAndItsPay(t *testing.T) {
 func TestAChangeOfARunningJobMustFitItsBudget(t *testing.T) {
 	w := newWorld(t, `{kind: Tenant, name: default, budget: 10 USD/month}`)
 	w.node("n1", "north", "g1", 2)
-	id := w.submit("j", 2, "1", limitedTo(time.Hour))
+	id := w.submit("j", 2, "1", limit(time.Hour))
 	w.run()
 	for limit, want := range map[time.Duration]string{4*time.Hour + 30*time.Minute: "<nil>", 6 * time.Hour: "10.00 USD more this month"} {
 		j := w.s.Jobs.At(id)
@@ -57,7 +53,7 @@ func TestAChangeOfARunningJobMustFitItsBudget(t *testing.T) {
 func TestARoundsStartsLeaveLessOfTheBudget(t *testing.T) {
 	w := newWorld(t, `{kind: Tenant, name: default, budget: 10 USD/month}`)
 	w.node("n1", "north", "g1", 2)
-	w.submit("j", 2, "1", limitedTo(time.Hour))
+	w.submit("j", 2, "1", limit(time.Hour))
 	w.decide()
 	if got := w.round.remainingBudgets()["default"].now; got < 7.8e6 || got > 8e6 {
 		t.Errorf("got %d left, want 8 USD less the job's grace", got)
@@ -67,7 +63,7 @@ func TestARoundsStartsLeaveLessOfTheBudget(t *testing.T) {
 func TestHowLongAJobKeepsItsGPUsFromAReservation(t *testing.T) {
 	w := newWorld(t, `{kind: Tenant, name: firm, guarantee: 1 GPU}`)
 	w.node("n1", "north", "g1", 1)
-	id := w.submit("j", 1, "1", limitedTo(2*time.Hour), func(s *workload.Spec) { s.Checkpoint.Grace = 10 * time.Second })
+	id := w.submit("j", 1, "1", limit(2*time.Hour), func(s *workload.Spec) { s.Checkpoint.Grace = 10 * time.Second })
 	w.run()
 	w.pass(time.Hour)
 	w.decide()

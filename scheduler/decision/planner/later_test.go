@@ -37,7 +37,7 @@ func TestAJobWaitsForCheaperHoursOnlyWhileGPUsArePlentiful(t *testing.T) {
 		w.submitSingles(c.running, "1", gangOfModel("g1"))
 		w.run()
 		w.submitSingles(c.queued, "1")
-		id := w.submit("flexible", 1, cmp.Or(c.bid, "1"), gangOfModel("g1"), limitedTo(time.Hour), w.due(10*time.Hour),
+		id := w.submit("flexible", 1, cmp.Or(c.bid, "1"), gangOfModel("g1"), limit(time.Hour), w.due(10*time.Hour),
 			func(s *workload.Spec) { s.Value.Priority = c.priority })
 		if c.waiting {
 			w.patchJob(id, func(j *state.Job) { j.Reason = workload.Why(workload.CodeLater) })
@@ -53,7 +53,7 @@ func TestAJobWaitsByThePricesOfItsBestClass(t *testing.T) {
 	w := worldOfG1(t, 2, dearAfternoon)
 	w.node("n2", "north", "g2", 2)
 	w.node("n3", "north", "g1", 3)
-	id := w.submit("flexible", 1, "1", limitedTo(time.Hour), w.due(10*time.Hour))
+	id := w.submit("flexible", 1, "1", limit(time.Hour), w.due(10*time.Hour))
 	saves, _ := w.composed().offering.waits[id].Value(workload.FigSaves)
 	expect.Equal(t, "saving on a g2", saves, (500-350)*(80-20))
 }

@@ -83,8 +83,7 @@ func TestRoomOnNodesCountsWholeSharesOfMovableGPUs(t *testing.T) {
 
 func TestAJobWithASetupIsBoundToAgentsThatKnowIt(t *testing.T) {
 	w := worldOfG1(t, 1)
-	w.do(state.Command{Node: &state.NodeRegistered{Node: "old", Site: "north", Boot: "b1", Instance: "i1", Address: "old:1",
-		Agent: 10, Devices: []workload.Device{device("old", 0, "g1")}}})
+	w.oldNode(state.Version10, 1)
 	nodes, _ := w.composed().localTo(state.Job{Spec: workload.Spec{Run: workload.Run{Setup: "true"}}})
 	expect.Equal(t, "nodes", nodes, []workload.NodeID{"n1"})
 }

@@ -8,11 +8,20 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
+// oldNode adds the node "old", whose agent knows the commands up to a version.
+func (w *world) oldNode(version state.AgentVersion, gpus int) {
+	w.t.Helper()
+	n := state.NodeRegistered{Node: "old", Site: "north", Boot: "b1", Instance: "i1", Address: "old:1", Agent: version}
+	for slot := range gpus {
+		n.Devices = append(n.Devices, device("old", slot, "g1"))
+	}
+	w.do(state.Command{Node: &n})
+}
+
 func TestAJobKeepsOffAgentsThatCannotRunIt(t *testing.T) {
 	w := newWorld(t)
 	w.node("new", "north", "g1", 1)
-	w.do(state.Command{Node: &state.NodeRegistered{Node: "old", Site: "north", Boot: "b1", Instance: "i1", Address: "old:1",
-		Agent: state.Version10, Devices: []workload.Device{device("old", 0, "g1")}}})
+	w.oldNode(state.Version10, 1)
 	b := w.composed()
 	j := w.s.Jobs.At(w.submit("job", 2, "1", ckpt("saved")))
 	expect.Equal(t, "nodes too old for a plain job", len(b.tooOldFor(&j)), 0)

@@ -35,7 +35,7 @@ func TestArrivalsShareWhatARoundLeaves(t *testing.T) {
 		w.run()
 		o := w.leaves()
 		for i := range 5 {
-			w.submit("job", 1, fmt.Sprint("1.0", i), limitedTo(time.Hour))
+			w.submit("job", 1, fmt.Sprint("1.0", i), limit(time.Hour))
 		}
 		expect.Equal(t, rule, w.insert(o, 1, 2, 3, 4, 5), want)
 	}

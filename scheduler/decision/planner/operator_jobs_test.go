@@ -17,8 +17,7 @@ func TestTheOperatorAveragesJobsSinceTheFirstOfTheWeek(t *testing.T) {
 }
 
 func TestTheOperatorCountsTheJobsOfAModelOnce(t *testing.T) {
-	w := newWorld(t, southSite)
-	w.node("n1", "north", "g1", 1)
+	w := worldOfG1(t, 1, southSite)
 	w.node("n2", "north", "g1", 2)
 	w.node("n3", "north", "g2", 1)
 	w.node("s1", "south", "g1", 1)

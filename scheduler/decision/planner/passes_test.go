@@ -10,8 +10,7 @@ import (
 )
 
 func TestARoundThatKeepsBreakingARuleStartsOnlyBookedJobs(t *testing.T) {
-	w := newWorld(t)
-	w.node("n1", "north", "g1", 12)
+	w := worldOfG1(t, 12)
 	booked := w.mustReserve(1, time.Minute, time.Hour)
 	w.pass(time.Minute)
 	w.submitSingles(10, "1")

@@ -27,8 +27,7 @@ func TestAPlanStatesMoneyWithoutUplifts(t *testing.T) {
 }
 
 func TestStopsMovesAndStartsThatShareDevicesFormOneGroup(t *testing.T) {
-	w := newWorld(t)
-	w.node("n1", "north", "g1", 9)
+	w := worldOfG1(t, 9)
 	for range 3 {
 		w.submit("victim", 3, "0.1")
 	}

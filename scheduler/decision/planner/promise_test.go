@@ -56,8 +56,7 @@ func TestOnlyAJobThatMayRunIntoACallWaitsForIt(t *testing.T) {
 }
 
 func TestNeitherAQuickNorARefusedJobUsesUpACallsBound(t *testing.T) {
-	w := newWorld(t, eveningCall+"}")
-	w.node("n1", "north", "g1", 8)
+	w := worldOfG1(t, 8, eveningCall+"}")
 	w.submit("quick", 2, "1", savesWithin(time.Minute))
 	w.run()
 	w.submit("first", 2, "3", savesWithin(5*time.Minute))

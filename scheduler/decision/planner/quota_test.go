@@ -27,8 +27,7 @@ func TestAQuotaWithoutAPriceIsSpentEvenly(t *testing.T) {
 }
 
 func TestAMyopicRuleRunsIntoAQuotaAsIntoACap(t *testing.T) {
-	w := newWorld(t, quotaSite("1kWh", "day"))
-	w.node("n1", "north", "g1", 4)
+	w := worldOfG1(t, 4, quotaSite("1kWh", "day"))
 	w.s.Book.Drawn = map[workload.SiteName]int64{"north": 0}
 	b := w.boardByRule(Rule{Myopic: true})
 	expect.Equal(t, "the cap beside ten more idle hours", b.Problem.Zones[0].CapW, 1000-10*80)

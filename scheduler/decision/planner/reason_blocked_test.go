@@ -21,8 +21,7 @@ func TestAJobThatPaysBestNamesTheRuleThatBlocksIt(t *testing.T) {
 		"a floor for mining":       {targetHaving("use: mining, measure: devices, min: 75%"), "0.5", workload.CodeTarget},
 		"mining pays more anyway":  {targetHaving("use: mining, measure: devices, min: 75%"), "0.01", workload.CodePrice},
 	} {
-		w := newWorld(t, c.rule)
-		w.node("n1", "north", "g1", 4)
+		w := worldOfG1(t, 4, c.rule)
 		w.submit("first", 1, "1.01")
 		w.submit("second", 1, "1.005")
 		id := w.submit("third", 1, c.bid)
@@ -34,8 +33,7 @@ func TestAJobThatPaysBestNamesTheRuleThatBlocksIt(t *testing.T) {
 // One job runs beside three resting GPUs at 360 W, and another would add 280 W.
 func TestAZoneIsFullOfJobsOnlyIfStoppingMinersMakesNoRoom(t *testing.T) {
 	for rule, want := range map[string]int{curtail("639W"): 0, curtail("640W"): decide.None, southSite: decide.None} {
-		w := newWorld(t, rule)
-		w.node("n1", "north", "g1", 4)
+		w := worldOfG1(t, 4, rule)
 		w.submit("waits", 1, "0.001")
 		w.submit("runs", 1, "1")
 		w.decide()
@@ -45,8 +43,7 @@ func TestAZoneIsFullOfJobsOnlyIfStoppingMinersMakesNoRoom(t *testing.T) {
 
 func TestATargetWithRoomForAJobDoesNotOpposeIt(t *testing.T) {
 	for _, keys := range []string{"use: mining, min: 75%", "use: training, max: 25%", "use: mining, max: 100%"} {
-		w := newWorld(t, targetHaving("measure: devices, "+keys), "{kind: Target, name: u, use: coin/RVN, measure: devices, min: 50%}")
-		w.node("n1", "north", "g1", 4)
+		w := worldOfG1(t, 4, targetHaving("measure: devices, "+keys), "{kind: Target, name: u, use: coin/RVN, measure: devices, min: 50%}")
 		w.submit("job", 1, "0.001")
 		w.decide()
 		expect.Equal(t, keys, w.round.opposes(0, 0), false)

@@ -35,7 +35,7 @@ func TestARunningJobSaysWhatKeepsItFromABetterCoin(t *testing.T) {
 func TestAQueuedJobLearnsWhatIsLeftOfItsDeadline(t *testing.T) {
 	w := newWorld(t)
 	w.node("n1", "north", "g1", 1)
-	id := w.submit("job", 1, "0.001", limitedTo(time.Hour), w.due(4*time.Hour))
+	id := w.submit("job", 1, "0.001", limit(time.Hour), w.due(4*time.Hour))
 	for _, want := range []workload.Figure{workload.FigLaxity.Of(3 * time.Hour), workload.FigTooLateFor.Of(start.Add(4 * time.Hour))} {
 		w.decide()
 		figures := w.round.ExplainJob(id).Reasons[1].Figures

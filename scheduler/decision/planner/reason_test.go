@@ -41,8 +41,7 @@ func TestANewGPUSaysWhatKeepsItFromItsBestCoin(t *testing.T) {
 		"an offer and a slow start":      {[]string{withWarmup, reliefDoc("9kW", "0.08")}, workload.CodeStable, workload.FigGain.Of(1600)},
 		"room only for a coin at a loss": {[]string{hashprice("0.1"), curtail("200W")}, workload.CodeCap, workload.FigLoweredBy.Of("grid")},
 	} {
-		w := newWorld(t, c.policy...)
-		w.node("n1", "north", "g1", 1)
+		w := worldOfG1(t, 1, c.policy...)
 		w.step()
 		if got := w.s.Devices.At("n1/0").Reason; got.Code != c.code || !slices.Contains(got.Figures, c.figure) {
 			t.Errorf("%s: got %+v, want %s with %+v", name, got, c.code, c.figure)
@@ -122,8 +121,7 @@ func TestASpareMinerNamesTheCapThatStoppedIt(t *testing.T) {
 
 func TestAZoneIsFullOnceTheSmallestMinerOfAClassDoesNotFit(t *testing.T) {
 	for watts, want := range map[string]int{"369W": 0, "370W": decide.None} { // Both GPUs rest at 50 W, and the g2 would add 320 W.
-		w := newWorld(t, price("1"), curtail(watts))
-		w.node("n1", "north", "g1", 1)
+		w := worldOfG1(t, 1, price("1"), curtail(watts))
 		w.node("n2", "north", "g2", 1)
 		w.decide()
 		got, _ := w.round.fullZone(1)
@@ -132,10 +130,10 @@ func TestAZoneIsFullOnceTheSmallestMinerOfAClassDoesNotFit(t *testing.T) {
 }
 
 func TestAFullZoneNamesOnlyTheOrderForItself(t *testing.T) {
-	w := twoMiningNodes(t, "{kind: Override, name: a, scope: {node: n1}, use: mine, reason: r}",
-		"{kind: Override, name: b, scope: {node: n2}, power: {to: 100W}, reason: r}",
-		"{kind: Override, name: c, scope: {site: north}, power: {to: 100W}, reason: r}",
-		"{kind: Override, name: d, scope: {node: n1}, power: {to: 100W}, reason: r}")
+	w := twoMiningNodes(t, overrideNamed("a", "scope: {node: n1}, use: mine"),
+		overrideNamed("b", "scope: {node: n2}, power: {to: 100W}"),
+		overrideNamed("c", "scope: {site: north}, power: {to: 100W}"),
+		overrideNamed("d", "scope: {node: n1}, power: {to: 100W}"))
 	_, by := w.round.fullZone(0)
 	expect.Equal(t, "order", by, "d")
 }

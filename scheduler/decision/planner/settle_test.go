@@ -9,8 +9,7 @@ import (
 )
 
 func TestATrialFollowsAStoppedJobToItsNextVictim(t *testing.T) {
-	w := newWorld(t)
-	w.node("n1", "north", "g1", 1)
+	w := worldOfG1(t, 1)
 	weak := w.submit("weak", 1, "0.1")
 	w.run()
 	w.node("n2", "north", "g2", 1)

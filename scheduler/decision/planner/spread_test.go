@@ -34,8 +34,7 @@ func TestOnlyAFreeGPUThatPaysBindsAReplica(t *testing.T) {
 func TestAReplicaSpreadsOnlyOverNodesThatCanRunIt(t *testing.T) {
 	w := newWorld(t)
 	w.node("new", "north", "g1", 2)
-	w.do(state.Command{Node: &state.NodeRegistered{Node: "old", Site: "north", Boot: "b1", Instance: "i1", Address: "old:1",
-		Agent: state.Version4, Devices: []workload.Device{device("old", 0, "g1"), device("old", 1, "g1")}}})
+	w.oldNode(state.Version4, 2)
 	replicas := w.serve(2, 1e6)
 	w.run()
 	for _, id := range replicas {

@@ -11,8 +11,7 @@ import (
 )
 
 func TestABoundJobHearsWhatItsNodesHaveFree(t *testing.T) {
-	w := newWorld(t)
-	w.node("n1", "north", "g1", 2)
+	w := worldOfG1(t, 2)
 	w.submit("other", 1, "1")
 	w.run()
 	for _, node := range []string{"n2", "n3", "n4"} {

@@ -12,8 +12,7 @@ func TestAMissedFloorNamesItsLimit(t *testing.T) {
 		curtail("600W"):         "power of north",
 		tenant("default", 0, 1): "Tenant/default",
 	} {
-		w := newWorld(t, miningBan, rule, targetHaving("use: training, measure: devices, min: 100%"))
-		w.node("n1", "north", "g1", 4)
+		w := worldOfG1(t, 4, miningBan, rule, targetHaving("use: training, measure: devices, min: 100%"))
 		w.submitSingles(4, "1")
 		expect.Equal(t, rule, w.firstTarget().Limits, []string{want})
 	}
@@ -32,8 +31,7 @@ func TestAFloorCanGrowOnlyWithBothWorkAndDevices(t *testing.T) {
 		"a ban does not bind jobs": {"training", miningBan, 1, false, LimitJobs},
 		"a cap":                    {"coin/KAS", curtail("300W"), 0, true, "power of north"},
 	} {
-		w := newWorld(t, c.rule, targetHaving("measure: devices, min: 3 GPUs, use: "+c.use))
-		w.node("n1", "north", "g1", 2)
+		w := worldOfG1(t, 2, c.rule, targetHaving("measure: devices, min: 3 GPUs, use: "+c.use))
 		w.submitSingles(c.jobs, "1")
 		w.decide()
 		b := w.round.Board

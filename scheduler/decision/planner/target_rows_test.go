@@ -19,12 +19,11 @@ func TestOnlyAPlainCeilingOnATenantNeverYields(t *testing.T) {
 }
 
 func TestATenantsCeilingCountsItsFrozenJobs(t *testing.T) {
-	w := newWorld(t)
-	w.node("n1", "north", "g1", 1)
+	w := worldOfG1(t, 1)
 	w.submit("frozen", 1, "1")
 	w.run()
 	w.node("n2", "north", "g1", 4)
-	w.set(targetHaving("use: tenant/default, measure: devices, max: 50%"), "{kind: Override, name: f, scope: {node: n1}, freeze: true, reason: r}")
+	w.set(targetHaving("use: tenant/default, measure: devices, max: 50%"), overrideNamed("f", "scope: {node: n1}, freeze: true"))
 	w.submitSingles(4, "1")
 	s := w.firstTarget()
 	expect.Equal(t, "GPUs", s.Amount, 2)

@@ -11,8 +11,7 @@ import (
 // Mining draws 200 W beside a job's 300 W, so a share of 50 % lacks 50 W and one of 40 % holds exactly.
 func TestTheSearchForAShareFollowsTheSecant(t *testing.T) {
 	point := func(amount, slack int64) *sharePoint { return &sharePoint{amount, slack * decide.PPM} }
-	w := newWorld(t, targetHaving("use: mining, measure: power, min: 40%"))
-	w.node("n1", "north", "g1", 2)
+	w := worldOfG1(t, 2, targetHaving("use: mining, measure: power, min: 40%"))
 	w.submit("job", 1, "1")
 	w.decide()
 	b, miss := w.round.Board, point(200, -50)
@@ -44,8 +43,7 @@ func TestTheSearchForAShareFollowsTheSecant(t *testing.T) {
 }
 
 func TestTheSearchForACeilingCountsDevicesAndKeepsItsFirstPlan(t *testing.T) {
-	w := newWorld(t, peakDoc("1"), targetHaving("use: mining, measure: power, max: 50%"))
-	w.node("n1", "north", "g1", 4)
+	w := worldOfG1(t, 4, peakDoc("1"), targetHaving("use: mining, measure: power, max: 50%"))
 	w.submitSingles(4, "0.01")
 	r := w.composed().recompose(terms{sides: map[workload.SiteName]side{"north": {beyond: 1}}}).solveShares(nil, decide.Budget{})
 	expect.Equal(t, "GPUs for other work", r.Board.Problem.Rows[0].Limit, 2)

@@ -13,7 +13,7 @@ func TestFrozenGPUsStillShapeTheTotalOfATarget(t *testing.T) {
 	w.node("a1", "north", "a1", 2)
 	w.node("n1", "north", "g1", 2)
 	w.run()
-	w.set("{kind: Override, name: f, scope: {node: n1}, freeze: true, reason: r}")
+	w.set(overrideNamed("f", "scope: {node: n1}, freeze: true"))
 	for keys, want := range map[string]string{
 		"use: mining, measure: devices, min: 10%":                     "0 GPUs",
 		"use: coin/KAS, measure: devices, min: 10%":                   "0 GPUs",

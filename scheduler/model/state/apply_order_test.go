@@ -67,11 +67,14 @@ func TestAGroupNamesItsFirstUnfinishedAndFailedJobs(t *testing.T) {
 	expect.Equal(t, "failed, once the first is forgotten", s.progressOf(1).failed.ID, 2)
 }
 
+func afterFirstGroup(s *workload.Spec) {
+	s.After = []workload.After{{Job: "1", On: workload.OnEnd, Whole: true}}
+}
+
 func TestAJobWaitsForLaterMembersOfAGroupToo(t *testing.T) {
 	c := founded(t)
 	first := c.submit("j", 1, inGroup("", 0))
-	onGroup := func(s *workload.Spec) { s.After = []workload.After{{Job: "1", On: workload.OnEnd, Whole: true}} }
-	early := c.submit("j", 1, onGroup)
+	early := c.submit("j", 1, afterFirstGroup)
 	second := c.submit("j", 1, inGroup("1", 0))
 	c.cancel(first)
 	expect.Equal(t, "after the first", c.phases(early), "w")
@@ -82,10 +85,9 @@ func TestAJobWaitsForLaterMembersOfAGroupToo(t *testing.T) {
 func TestAnEndWithinOnePassReleasesThoseWhoWaitForTheGroup(t *testing.T) {
 	c := founded(t)
 	first := c.submit("j", 1, inGroup("", 0))
-	onGroup := func(s *workload.Spec) { s.After = []workload.After{{Job: "1", On: workload.OnEnd, Whole: true}} }
-	c.submit("j", 1, onGroup)
+	c.submit("j", 1, afterFirstGroup)
 	c.submit("j", 1, inGroup("1", 0), waitsFor(first, workload.OnSuccess))
-	last := c.submit("j", 1, onGroup)
+	last := c.submit("j", 1, afterFirstGroup)
 	c.cancel(first)
 	expect.Equal(t, "phase", c.phases(last), "q")
 }
@@ -143,7 +145,7 @@ func TestAJobSeesTheEndOfAGroupsYoungerMemberFromVersion13(t *testing.T) {
 	for version, want := range map[int]string{Version12: "w", Version13: "q"} {
 		c := upgraded(t, version)
 		first := c.submit("j", 1, inGroup("", 0))
-		waiter := c.submit("j", 1, func(s *workload.Spec) { s.After = []workload.After{{Job: "1", On: workload.OnEnd, Whole: true}} })
+		waiter := c.submit("j", 1, afterFirstGroup)
 		c.submit("j", 1, inGroup("1", 0), waitsFor(first, workload.OnSuccess))
 		c.cancel(first)
 		expect.Equal(t, fmt.Sprint("phase in version ", version), c.phases(waiter), want)

@@ -122,7 +122,7 @@ func TestAnOlderReleasesPeaksAreCarriedOver(t *testing.T) {
 	c.do(Command{Quotes: &QuotesObserved{Peaks: map[workload.SiteName][2]ledger.PeakTerms{"north": terms}}})
 	c.at = until + workload.HourMillis
 	c.do(Command{Quotes: &QuotesObserved{}})
-	december := ledger.CarriedPeak{From: until, Until: next, Watts: 120} // Six GPUs rest at 20 workload.
+	december := ledger.CarriedPeak{From: until, Until: next, Watts: 120} // Six GPUs rest at 20 W.
 	expect.Equal(t, "a fork", Fork(c.s.View(), nil, c.at).LoadOf("north").Carried, []ledger.CarriedPeak{december})
 	c.do(Command{Quotes: &QuotesObserved{Intervals: map[workload.SiteName]int64{"north": 900_000}}})
 	expect.Equal(t, "carried", c.s.LoadOf("north").Carried, []ledger.CarriedPeak{december, {From: from, Until: until, Watts: 120}})
