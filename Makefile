@@ -4,7 +4,8 @@ GO ?= go
 # go-nvml's deprecation warnings are not ours to fix.
 export CGO_CFLAGS ?= -g -O2 -Wno-deprecated-declarations
 # What one goal compiles the next finds compiled, and so do the tests that install the program.
-export GOFLAGS := -trimpath $(GOFLAGS)
+# Only a debugger reads DWARF, which costs compiler and linker time. A plain `go build` has it.
+export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(GOFLAGS)
 # Builds use a temporary directory of their own: cgo would take a stray nvml.h from a shared
 # one. Its name stays the same, as Go reuses a test's result only under the same TMPDIR.
 PRIVATE = export TMPDIR="$${TMPDIR:-/tmp}/sluice-$$(id -u)" && mkdir -p -m 700 "$$TMPDIR" && \
@@ -236,7 +237,7 @@ pictures:
 
 ## reference: rewrite the manual's generated pages and tables from the code, and record new CSV columns
 reference:
-	@$(PRIVATE) UPDATE=1 $(GO) test ./scheduler/model/config ./scheduler/api ./scheduler/api/rest ./cmd/sluice ./test/docs -run 'CSVColumns|ReasonsPage|TestThePages|RESTPage|MetricsPage|CommandsPage|DevicesDoc'
+	@$(PRIVATE) UPDATE=1 $(GO) test ./scheduler/api ./scheduler/api/rest ./cmd/sluice ./test/docs -run 'CSVColumns|ReasonsPage|TestThePages|RESTPage|MetricsPage|CommandsPage|DevicesDoc'
 
 ## generate: rebuild the generated code
 generate:

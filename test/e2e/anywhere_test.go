@@ -26,7 +26,7 @@ func TestInstallFromAnywhere(t *testing.T) {
 	h := newHome(t)
 	publish(t, h.path("repo"), version)
 	ordinary := strings.Fields(goCommand(t, "", nil, "env", "GOMODCACHE", "GOCACHE"))
-	env := []string{"HOME=" + h.dir, "GOPATH=" + h.path("go"), "GOMODCACHE=" + h.path("go", "pkg", "mod"), "GOBIN=" + h.path("bin"), "GOCACHE=" + ordinary[1], "GOENV=off", "GOFLAGS=-modcacherw",
+	env := []string{"HOME=" + h.dir, "GOPATH=" + h.path("go"), "GOMODCACHE=" + h.path("go", "pkg", "mod"), "GOBIN=" + h.path("bin"), "GOCACHE=" + ordinary[1], "GOENV=off", "GOFLAGS=-modcacherw " + os.Getenv("GOFLAGS"),
 		// What it stands on comes from files that building it has left; itself, only from the repository.
 		"GOPROXY=file://" + filepath.Join(ordinary[0], "cache", "download"), "GOPRIVATE=" + address, "GOSUMDB=off",
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://" + h.path("repo") + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + address}

@@ -6,16 +6,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/model/config/configtest"
 )
 
 // whatToDo ends the failure messages that the author of a new key may see.
-const whatToDo = "\nwrite doc:\"key,unit,default,meaning\" beside the Go field, as the package comment of config says, then run\n" +
-	"UPDATE=1 go test ./scheduler/model/config -run TestThePages"
-
-// FilledLater lists the policy defaults that the code using the key applies, rather than the reader or
-// Set.Cluster. TestDefaultsFilledInLater checks them.
-var FilledLater = []string{"Target.tier", "Coin.block.hashesPerDifficulty", "Miner.api.transport", "Miner.api.format", "Tenant.isolation",
-	"Feed.sources[].every", "Feed.gate.stale", "Tariff.demandCharge.peak"}
+const whatToDo = "\nwrite doc:\"key,unit,default,meaning\" beside the Go field, as the package comment of config says, then run make reference"
 
 // bodyOf is the empty struct that a kind is read into.
 func bodyOf(kind Kind) reflect.Value {
@@ -242,7 +238,7 @@ func TestDefaultsAreWhatHolds(t *testing.T) {
 			if !strings.Contains(path, ".") {
 				held = without.FieldByIndex(f.index)
 			}
-			if !stated.Equal(held) && !slices.Contains(FilledLater, at) {
+			if !stated.Equal(held) && !slices.Contains(configtest.FilledLater, at) {
 				t.Errorf("%s is %s without the key, not %s", at, showScalar(f.unit, held), value)
 			}
 		})

@@ -1,4 +1,4 @@
-package config_test
+package docs_test
 
 import (
 	"fmt"
@@ -28,7 +28,7 @@ func TestThePages(t *testing.T) {
 		"jobs/serving.md":     {"keys": serviceTable()},
 		"reference/job.md":    {"keys": tableOf(config.KindJob), "example": "```yaml\n" + config.AboutKind(config.KindJob).Example + "```\n"},
 	} {
-		path := "../../../docs/" + name
+		path := manual + name
 		data, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -46,7 +46,7 @@ func TestThePages(t *testing.T) {
 		switch {
 		case page == string(data):
 		case os.Getenv("UPDATE") == "":
-			t.Errorf("docs/%s is not what the documents' tags say: run UPDATE=1 go test ./scheduler/model/config -run TestThePages", name)
+			t.Errorf("docs/%s is not what the documents' tags say: run make reference", name)
 		default:
 			if err := os.WriteFile(path, []byte(page), 0o644); err != nil {
 				t.Fatal(err)
@@ -114,7 +114,7 @@ func TestExamplesOfTheReference(t *testing.T) {
 	var all []config.Document
 	for _, k := range config.Kinds {
 		about := config.AboutKind(k)
-		if _, err := os.Stat("../../../docs/" + about.See); err != nil {
+		if _, err := os.Stat(manual + about.See); err != nil {
 			t.Errorf("%s: the page that tells more: %v", k, err)
 		}
 		docs, err := config.Parse(string(k), []byte(about.Example))

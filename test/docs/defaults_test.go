@@ -1,4 +1,4 @@
-package config_test
+package docs_test
 
 import (
 	"io"
@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/config/configtest"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -184,7 +185,7 @@ func withDevice(t *testing.T, set *config.Set) (*state.State, func(state.Command
 
 // TestDefaultsFilledInLater checks that writing a documented default changes nothing.
 func TestDefaultsFilledInLater(t *testing.T) {
-	for _, at := range config.FilledLater {
+	for _, at := range configtest.FilledLater {
 		kind, path, _ := strings.Cut(at, ".")
 		fields := config.Fields(config.Kind(kind))
 		i := slices.IndexFunc(fields, func(f config.Field) bool { return f.Path == path })
