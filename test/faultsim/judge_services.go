@@ -35,21 +35,32 @@ func (w *world) checkServices() {
 	}
 }
 
-// missingReplicas counts the replicas that wait for GPUs, and those that hang or have lost their node.
+// missingReplicas counts the replicas that wait for GPUs or their model, and those that hang or have lost their node.
 func (w *world) missingReplicas(svc state.Service) (waiting, dead int) {
 	for _, id := range svc.Replicas {
 		j := w.state.Jobs.At(id)
 		a, _ := j.Current()
-		isDead := func(m *machine) bool {
-			return m.device.ID == a.Devices[0] && (m.n.off || m.trains() && m.proc.hung != 0)
-		}
 		if j.Phase == workload.Queued || j.Phase == workload.Active && a.Phase == workload.Reserved {
 			waiting++
-		} else if j.Phase == workload.Active && slices.ContainsFunc(w.machines(), isDead) {
-			dead++
+			continue
+		}
+		for _, m := range w.machines() {
+			switch {
+			case j.Phase != workload.Active || m.device.ID != a.Devices[0]:
+			case m.trains() && m.proc.seemsToLoad():
+				waiting++
+			case m.n.off || m.trains() && m.proc.hung != 0:
+				dead++
+			}
 		}
 	}
 	return waiting, dead
+}
+
+// seemsToLoad reports whether a replica hung before the leader could hear that it was ready. Nobody can tell that
+// from a large model, until the start's timeout.
+func (p *proc) seemsToLoad() bool {
+	return p.hung != 0 && p.hung-p.began < loadingTime+judgeEvery && p.n.w.now-p.began < workload.DefaultStartTimeout
 }
 
 // checkUpdate judges a command that stops replicas. A service may fall below its minimum only to free GPUs that

@@ -55,7 +55,6 @@ func (c *client) endOrders() {
 // checkOrders holds ruleOrders: what people ordered is in force, and what they took back
 // is not, whatever revision of the store the log has taken since.
 func (w *world) checkOrders(c state.Command, r state.Result) {
-	w.checkFreeze(c)
 	if c.Orders != nil && r.Error == "" && !r.Repeat && !bySignal(c.Actor) {
 		for _, g := range c.Orders.Orders {
 			delete(w.ordered, g.Name)
@@ -65,6 +64,7 @@ func (w *world) checkOrders(c state.Command, r state.Result) {
 		}
 		w.cover["order given"]++
 	}
+	w.checkFreeze(c)
 	if c.Orders == nil && c.Policy == nil {
 		return
 	}

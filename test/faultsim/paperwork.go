@@ -48,13 +48,15 @@ func (c *client) matters() [][]state.Command {
 			{Bearer: &state.BearerIssued{ID: id + "a", Hash: "h", Name: "ann", Roles: []string{"admin"}}}, {Revoke: &state.TokensRevoked{ID: id}}},
 		{{Secret: &state.SecretChanged{Name: "key", Tenant: "former", Sealed: secret}}, {TenantRemoved: &state.TenantRemoved{Tenant: "former"}}},
 		{{Setting: &state.SettingChanged{Name: id, Sealed: secret}}, {Authority: &state.AuthorityChanged{Step: state.AuthorityKept, Keepers: []string{"s1"}}}},
-		{{Server: &state.ServerAnnounced{ID: "s1", GRPC: "s1:1", Raft: "s1:2"}}, {Summed: &state.StateSummed{Server: "s1", Index: v.Index}},
-			{Etcd: &state.EtcdFounded{Server: "s1"}}},
+		{{Server: &state.ServerAnnounced{ID: "s1", GRPC: "s1:1", Raft: "s1:2"}}, {Summed: &state.StateSummed{Server: "s1", Index: v.Index}}},
 		{{Payments: &state.PaymentsReported{Payments: []ledger.Payment{{At: w.wall(), Coin: "KAS", Nano: 1, Kind: ledger.Paid}}}},
 			{Earned: &state.CoinPriced{Coin: "KAS", Hours: []state.EarnedHour{{At: past.From - workload.HourMillis, Price: workload.Hashprice{MicroPerHour: 1}}}}}},
 		{{Closed: &state.MonthClosed{Month: 202512, Digest: "d", Through: v.Index}}},
 		{{Proposed: &state.ChangeProposed{Document: "{kind: Tenant, name: next}", Digest: id, Life: workload.HourMillis}}},
 		spareNode(workload.NodeID("spare-" + id)),
+	}
+	if v.Has(state.FeatureEmbeddedMembers) {
+		all = append(all, []state.Command{{Etcd: &state.EtcdFounded{Server: "s1"}}})
 	}
 	if !w.features[withPrices] { // A correction uses each hour's mean price, and drawn prices move within the hour.
 		all = append(all, []state.Command{{Backdated: &state.TermsBackdated{Spans: []state.Backdate{past}, Because: "a late invoice"}}})
