@@ -24,6 +24,9 @@ func (w *world) drawJob() workload.Spec {
 	spec.Checkpoint.Dir = textIf(w.chance(60), "/shared/{job}")
 	spec.Limits.Lease = w.between(15*time.Second, time.Minute).Truncate(time.Second)
 	spec.Limits.Time = oneOf(w, 0, time.Hour)
+	if !w.o.Storm && w.chance(valueIf(w.budget != nil, 70, 20)) {
+		spec.Limits.Time = oneOf(w, 2*time.Minute, 5*time.Minute)
+	}
 	spec.Limits.Idle = 2 * time.Minute
 	spec.Run.Image = textIf(w.chance(20), "registry.example/llm@sha256:"+strings.Repeat("0", 64))
 	if spec.Gang.GPUs%2 == 0 && w.chance(40) {
@@ -61,7 +64,11 @@ func (c *client) cancel() {
 }
 
 func (c *client) rebid() {
-	call(c.w, api.Operator.UpdateJob, &sluicev1.UpdateJobRequest{Id: c.someJob(), BidMicroPerHour: new(int64(pick(c.w, bids)))})
+	id := c.someJob()
+	if b := c.w.budget; b != nil {
+		b.rebid[id] = true
+	}
+	call(c.w, api.Operator.UpdateJob, &sluicev1.UpdateJobRequest{Id: id, BidMicroPerHour: new(int64(pick(c.w, bids)))})
 }
 
 // steer holds, releases or requeues a job, whatever its phase.

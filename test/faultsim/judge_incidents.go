@@ -43,6 +43,9 @@ func (w *world) checkIncidents() {
 	if m := w.sites[0].meter; m != nil && m.silent {
 		expect(ruleAlarm, "the meter", "is silent", alarmTimeout, func(i incident.Incident) bool { return i.Document.Kind == config.KindSignal })
 	}
+	if b := w.budget; b != nil && b.nearlySpent(b.minPaid[w.month()]*(1-booksError)) {
+		expect(ruleAlarm, "tenant "+string(b.tenant), "has nearly spent its budget", alarmTimeout, func(i incident.Incident) bool { return i.Kind == incident.BudgetLow })
+	}
 	for _, s := range w.services {
 		if _, exists := w.recordOf(s); exists && len(w.serving(s)) < s.min && !w.recent(nodeFault, judgeEvery) {
 			expect(ruleOutage, s.name, "is below its minimum", progressTimeout, func(i incident.Incident) bool {
@@ -93,6 +96,8 @@ func (w *world) hasCause(i incident.Incident) bool {
 		return slices.ContainsFunc(w.services, func(s *service) bool { return len(w.serving(s)) < s.min }) || w.recent(nodeFault, judgeEvery)
 	case incident.UpdateFailed: // A canary may also hang, fail to start, or lose its GPUs to a cap or a job.
 		return w.recent(updateFault, w.now) || w.recent(processFault, w.now) || w.seen.madeRoom
+	case incident.BudgetLow:
+		return w.budget != nil && w.budget.nearlySpent(w.budget.maxPaid[w.month()]*(1+booksError))
 	case incident.TargetMissed:
 		return w.target != nil || slices.ContainsFunc(w.nodes, func(n *node) bool { return w.under(floorLimit, n) })
 	}

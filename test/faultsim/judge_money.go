@@ -42,6 +42,9 @@ func (w *world) count() bool {
 		}
 		for _, m := range n.machines {
 			m.count()
+			if w.budget != nil {
+				w.budget.count(m)
+			}
 		}
 	}
 	return true
@@ -85,7 +88,7 @@ func (m *machine) hourly() sums {
 	if order := m.order(); order != nil {
 		s.mined = w.gross(order.Coin, now.rate) * (1 - w.pools[order.Pool].fee) * (1 - w.programs[order.Miner].fee)
 	} else if m.trains() {
-		s.earned = cmp.Or(m.speed, 1) * float64(w.state.Jobs.At(m.proc.run.Train.Job).Spec.Value.Bid) / 1e6
+		s.earned = m.priceFor(w.state.Jobs.At(m.proc.run.Train.Job).Spec)
 	}
 	return s
 }

@@ -31,7 +31,9 @@ func (w *world) checkDevices() {
 			w.doubt(ruleSteady, id, 3*time.Minute, "gets one order after another: %s, %s", why.Code, why.Sentence("USD"))
 		}
 		switch {
-		case !m.sound() || m.trains():
+		case !m.sound():
+		case m.trains():
+			w.checkTimeLimit(m.proc)
 		case m.waitsForRamp():
 			w.doubt(ruleWorks, id+" on the ramp", rampTimeout, "waits for its turn")
 		case order != nil && order.Wallet != w.coins[order.Coin].wallet:
@@ -42,6 +44,15 @@ func (w *world) checkDevices() {
 		case order != nil && m.loses(order.Coin) && !w.mayLose(m, why.Code):
 			w.doubt(ruleRests, id, progressTimeout, "mines %s at a loss: %s, %s", order.Coin, why.Code, why.Sentence("USD"))
 		}
+	}
+}
+
+// checkTimeLimit judges one process of a job. The time of earlier attempts only brings the end nearer.
+func (w *world) checkTimeLimit(p *proc) {
+	job := p.run.Train
+	timeout := notice + valueIf(w.drifting, 2*maxServerSkew, 0) // Two leaders may read the start and the end.
+	if limit := job.Spec.Limits.Time; limit > 0 && w.now-p.began > limit && !p.stopping {
+		w.doubt(ruleTimeLimit, fmt.Sprint("job ", job.Job), timeout, "has run for %s, want at most %s", w.now-p.began, limit)
 	}
 }
 
@@ -234,6 +245,8 @@ func (w *world) mayWait(j *state.Job, room []*node) bool {
 	case workload.CodeQuota:
 		limit, limited := w.quotas[j.Spec.Tenant]
 		return limited && (w.gpusOf(j.Spec.Tenant)+gpus > limit || w.recent(nodeFault, judgeEvery))
+	case workload.CodeBudget:
+		return w.exceedsBudget(j)
 	case workload.CodeTarget:
 		return w.target != nil && w.target.favoursOthers()
 	case workload.CodePeak:

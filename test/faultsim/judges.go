@@ -38,6 +38,7 @@ func (w *world) judgeThroughout() {
 		if w.leader != nil {
 			w.checkDevices()
 			w.checkJobs()
+			w.checkBudget()
 			w.checkServices()
 			w.checkIncidents()
 		}

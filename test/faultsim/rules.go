@@ -38,6 +38,8 @@ const (
 const (
 	ruleWallets    rule = "miners pay the policy's wallet"
 	ruleTenants    rule = "a tenant keeps to its share"
+	ruleBudget     rule = "a tenant keeps to its budget"
+	ruleTimeLimit  rule = "a job stops at its time limit"
 	ruleGangs      rule = "no partial gang holds devices"
 	ruleSteady     rule = "no device flaps"
 	ruleWorks      rule = "a device that pays works, or has a true reason"

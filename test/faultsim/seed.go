@@ -16,6 +16,7 @@ const (
 	withServices   feature = "services"
 	withGuest      feature = "a guest"
 	withTenants    feature = "tenants"
+	withBudget     feature = "a budget"
 	withTargets    feature = "targets"
 	withBans       feature = "bans"
 	withCaps       feature = "caps"
@@ -40,7 +41,8 @@ const (
 // featureChances is in percent.
 var featureChances = map[feature]int{withJobs: 75, withServices: 50, withGuest: 20, withTenants: 30, withTargets: 35, withBans: 30,
 	withCaps: 35, withCalls: 30, withContracts: 15, withRamps: 20, withMeter: 15, withPrices: 45, withBills: 20, withOrders: 35, withFreezes: 35,
-	withDrains: 25, withPaperwork: 25, withUpgrade: 10, withFaults: 55, withWorkFaults: 45, withDrift: 15, withClone: 15, withOldAgent: 15}
+	withDrains: 25, withPaperwork: 25, withUpgrade: 10, withFaults: 55, withWorkFaults: 45, withDrift: 15, withClone: 15, withOldAgent: 15,
+	withBudget: 25}
 
 // drawCluster draws the fleet and the policy of a seed.
 func (w *world) drawCluster() {
@@ -62,7 +64,7 @@ func (w *world) drawCluster() {
 	}{
 		{withBans, w.drawBan}, {withCalls, w.drawCall}, {withContracts, w.drawContract}, {withMeter, w.drawMeter}, {withPrices, w.drawCoinPrices},
 		{withTargets, w.drawTarget}, {withTenants, w.drawTenant}, {withServices, w.drawService}, {withGuest, w.drawGuest}, {withPaperwork, w.writePaperwork},
-		{withClone, w.drawClone}, {withOldAgent, w.drawOldAgent},
+		{withClone, w.drawClone}, {withOldAgent, w.drawOldAgent}, {withBudget, w.drawBudget},
 	} {
 		if w.features[step.feature] {
 			step.draw()

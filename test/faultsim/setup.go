@@ -38,6 +38,7 @@ type setup struct {
 	programs map[string]*program
 	limits   []*limit
 	target   *target
+	budget   *budget
 	services []*service
 	quotas   map[workload.TenantName]int // It has the most GPUs of each tenant that has a limit.
 	// lifetime returns how long a process runs by itself, or 0 if it runs until it is stopped.
@@ -101,10 +102,13 @@ func (w *world) machines() (all []*machine) {
 	return all
 }
 
+// maxServerSkew is how wrong a server's real clock may be set.
+const maxServerSkew = time.Minute
+
 // start founds the cluster with the policy that was written so far.
 func (w *world) start() {
 	for i := range 3 {
-		w.servers = append(w.servers, &server{w: w, id: fmt.Sprint("s", i+1), skew: w.skew(time.Minute), rate: w.drift()})
+		w.servers = append(w.servers, &server{w: w, id: fmt.Sprint("s", i+1), skew: w.skew(maxServerSkew), rate: w.drift()})
 	}
 	w.commit(state.Command{Actor: "s1", Raise: &state.SchemaRaised{To: w.version, New: w.version == state.SchemaVersion}})
 	policy, _ := leader.Policy(w.view(), w.store.Snapshot)

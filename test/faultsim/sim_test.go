@@ -104,7 +104,7 @@ func (c *campaign) add(t *testing.T, cover Coverage, v *Violation) {
 // TestSeeds plays the whole product: each seed draws its own cluster, people and faults.
 func TestSeeds(t *testing.T) {
 	c := campaign{short: 6, whole: 60, limit: 500}
-	c.cases = append(allKinds(), "site's draw checked", "bill checked", "job inserted", "stopped in a freeze")
+	c.cases = append(allKinds(), "site's draw checked", "bill checked", "job inserted", "stopped in a freeze", "job held by a budget")
 	c.play(t)
 }
 
