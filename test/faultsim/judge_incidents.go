@@ -84,7 +84,9 @@ func (w *world) hasCause(i incident.Incident) bool {
 		return w.recent(processFault, retryTime)
 	case incident.NotHeard, incident.Fenced, incident.OrderUnheard, incident.Stuck, incident.Maintenance:
 		return w.recent(nodeFault, judgeEvery)
-	case incident.Failing, incident.Quarantined, incident.DoesNotObey:
+	case incident.DoesNotObey: // A miner warms up again once its pool is back.
+		return w.recent(deviceFault, judgeEvery) || w.recent(poolFault, progressTimeout) && slices.ContainsFunc(w.machines(), (*machine).warming)
+	case incident.Failing, incident.Quarantined:
 		return w.recent(deviceFault, judgeEvery)
 	case incident.NodeCloned:
 		return w.recent(cloneFault, 2*state.CloneLogEvery)

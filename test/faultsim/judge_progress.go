@@ -3,6 +3,7 @@ package faultsim
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -243,6 +244,9 @@ func (w *world) mayWait(j *state.Job, room []*node) bool {
 		mayBeBound := len(j.Attempts) > 0 // Its checkpoint may lie under the cap.
 		return len(powered) == 0 || mayBeBound && slices.ContainsFunc(w.nodes, capped)
 	case workload.CodeQuota:
+		if t := w.target; t != nil && t.ceiling && t.use == "tenant/"+string(j.Spec.Tenant) && strings.Contains(j.Reason.Sentence("USD"), "Target/") {
+			return true
+		}
 		limit, limited := w.quotas[j.Spec.Tenant]
 		return limited && (w.gpusOf(j.Spec.Tenant)+gpus > limit || w.recent(nodeFault, judgeEvery))
 	case workload.CodeBudget:

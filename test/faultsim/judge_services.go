@@ -11,6 +11,9 @@ import (
 // replaceTimeout covers the start of a successor, and the loading of its model.
 const replaceTimeout = 45*time.Second + loadingTime
 
+// readyLag is how long after a replica's start the leader has heard that it is ready.
+const readyLag = loadingTime + 5*time.Second
+
 func (w *world) recordOf(s *service) (state.Service, bool) {
 	svc, exists := w.state.Services[workload.ServiceOf("default", s.name)]
 	return svc, exists
@@ -60,7 +63,7 @@ func (w *world) missingReplicas(svc state.Service) (waiting, dead int) {
 // seemsToLoad reports whether a replica hung before the leader could hear that it was ready. Nobody can tell that
 // from a large model, until the start's timeout.
 func (p *proc) seemsToLoad() bool {
-	return p.hung != 0 && p.hung-p.began < loadingTime+judgeEvery && p.n.w.now-p.began < workload.DefaultStartTimeout
+	return p.hung != 0 && p.hung-p.began < readyLag && p.n.w.now-p.began < workload.DefaultStartTimeout
 }
 
 // checkUpdate judges a command that stops replicas. A service may fall below its minimum only to free GPUs that
@@ -73,7 +76,10 @@ func (w *world) checkUpdate(c state.ServiceScaled) {
 	for _, s := range w.services {
 		svc, _ := w.recordOf(s)
 		before := w.serving(s)
-		after := slices.DeleteFunc(slices.Clone(before), func(p *proc) bool { return p.n.inTouch() && slices.Contains(c.Stop, p.run.Train.Job) })
+		after := slices.DeleteFunc(slices.Clone(before), func(p *proc) bool {
+			knownToServe := p.n.inTouch() && w.now-p.began >= readyLag
+			return knownToServe && slices.Contains(c.Stop, p.run.Train.Job)
+		})
 		if svc.Spec.ID() != c.Service || len(after) == len(before) || len(after) >= s.min {
 			continue
 		}
