@@ -150,7 +150,7 @@ func (r Rating) learn(o Option) Option {
 	reading, _ := r.Model.Find(setting)
 	o.Learned = true
 	o.Mode.Hashrate = reading.Hashrate
-	o.Mode.Power = cmp.Or(reading.Watts, r.PowerLimit, r.WorkingWatts()) // Another algorithm may draw more than all before.
+	o.Mode.Power = cmp.Or(reading.Watts, r.untriedWatts())
 	o.Sources = Sources{HashrateMeasured: reading.Hashrate > 0, WattsMeasured: reading.Watts > 0}
 	o = r.Measure(o)
 	if r.Device.Kind == workload.ASIC {

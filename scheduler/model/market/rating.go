@@ -92,6 +92,18 @@ func (r Rating) WorkingWatts() int64 {
 	return most
 }
 
+// untriedWatts returns the most that the board may draw on an algorithm without a reading. A GPU's readings are no
+// bound, as another algorithm may draw more than all before.
+func (r Rating) untriedWatts() int64 {
+	switch {
+	case r.PowerLimit > 0:
+		return r.PowerLimit
+	case r.Device.Kind == workload.GPU && r.Profile == nil:
+		return max(r.WorkingWatts(), r.Device.Kind.MaxWatts())
+	}
+	return r.WorkingWatts()
+}
+
 // Hashing returns the draw at the meter of the profile's mode that is nearest to a hashrate.
 func (r Rating) Hashing(hashrate int64) int64 {
 	if r.Profile == nil || len(r.Profile.Modes) == 0 || hashrate <= 0 {
