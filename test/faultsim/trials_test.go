@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -35,12 +36,7 @@ func TestASecondTrialKeepsTheCap(t *testing.T) {
 	north := s.north("cap: 1250W")
 	s.addNode("n1", north, "", g3.times(5)...)
 	s.start()
-	for range 600 {
-		s.playFor(time.Second)
-		if got := s.drawOf(north, ""); got > 1250 {
-			t.Fatalf("at %s: got %.0f W, want at most 1250", s.now, got)
-		}
-	}
+	s.keepCapFor(north, 1250, 10*time.Minute)
 	if got := s.miners(); got < 4 {
 		t.Errorf("after the trials: got %d miners, want at least 4", got)
 	}
@@ -59,15 +55,63 @@ func TestATrialThatWaitsNamesTheDemandCharge(t *testing.T) {
 
 // The GPUs have never rested, so nobody knows their draw at rest when the call comes.
 func TestAFirstCallLeavesRoomForRestingDevices(t *testing.T) {
+	for _, frozen := range []bool{false, true} {
+		s := newScenario(t, 1)
+		s.write(realMiners)
+		north := s.north("cap: 1MW")
+		s.addNode("n1", north, "", g3.times(8)...)
+		s.start()
+		s.playUntil(10 * time.Minute)
+		if frozen {
+			s.order(freeze, &config.Override{Freeze: true, Reason: "an inspection"})
+		}
+		s.order("call", &config.Override{Scope: &config.Scope{Site: "north"}, Power: &config.PowerTo{To: 880}, Reason: "a call"})
+		s.playFor(notice)
+		if got := s.drawOf(north, ""); got > 880 || s.miners() == 0 {
+			t.Errorf("frozen %t: got %.0f W and %d miners, want some miners within 880 W", frozen, got, s.miners())
+		}
+	}
+}
+
+// The job fits the cap only if the miners that it stops draw nothing at rest.
+func TestAJobStartsOnlyIfTheCapHasRoomForTheDevicesThatItParks(t *testing.T) {
 	s := newScenario(t, 1)
 	s.write(realMiners)
 	north := s.north("cap: 1MW")
-	s.addNode("n1", north, "", g3.times(8)...)
+	s.addNode("n1", north, "", g3.times(4)...)
+	s.addNode("n2", north, "", g1.simulated().times(4)...)
 	s.start()
 	s.playUntil(10 * time.Minute)
-	s.order("call", &config.Override{Scope: &config.Scope{Site: "north"}, Power: &config.PowerTo{To: 880}, Reason: "a call"})
-	s.playFor(notice)
-	if got := s.drawOf(north, ""); got > 880 || s.miners() == 0 {
-		t.Errorf("got %.0f W and %d miners, want some miners within 880 W", got, s.miners())
+	s.order("call", &config.Override{Scope: &config.Scope{Site: "north"}, Power: &config.PowerTo{To: 1250}, Reason: "a call"})
+	spec := trainingJob(4, payingBid)
+	spec.Gang.Models = []workload.ModelName{g1.name}
+	s.do(state.Command{Submit: &state.JobSubmitted{Spec: spec}})
+	s.playFor(5 * time.Minute)
+	if got := s.state.Jobs.At(1).Attempts; len(got) > 0 {
+		t.Errorf("got the attempts %+v, want none", got)
+	}
+}
+
+// An upgraded cluster logs no power limits.
+func TestASecondTrialKeepsTheCapAfterAnUpgrade(t *testing.T) {
+	s := newScenario(t, 1)
+	s.version--
+	s.write(realMiners)
+	north := s.north("cap: 800W")
+	s.addNode("n1", north, "", g3.times(3)...)
+	s.start()
+	s.keepCapFor(north, 800, 10*time.Minute)
+	if got := s.miners(); got < 2 {
+		t.Errorf("after the trials: got %d miners, want at least 2", got)
+	}
+}
+
+func (s scenario) keepCapFor(at *site, watts float64, d time.Duration) {
+	s.t.Helper()
+	for end := s.now + d; s.now < end; {
+		s.playFor(time.Second)
+		if got := s.drawOf(at, ""); got > watts {
+			s.t.Fatalf("at %s: got %.0f W, want at most %.0f", s.now, got, watts)
+		}
 	}
 }

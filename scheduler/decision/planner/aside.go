@@ -266,9 +266,11 @@ func (as *excluded) deviceDraw(id workload.DeviceID) int64 {
 	if as.View.UsedByGuest(d) {
 		watts = rating.Working()
 	} else if _, forced := as.forced[id]; forced {
-		watts = rating.Rest()
+		watts = rating.Rest() + firstRest(d, rating)
 	} else if as.asFound[id] {
 		watts = rating.Working()
+	} else if d.Assigned.Kind == workload.Parked && d.Use.Kind != workload.Offline {
+		watts = max(watts, firstRest(d, rating))
 	}
 	return max(watts, as.disobedientWatts(*d))
 }

@@ -35,7 +35,7 @@ func (as *excluded) yieldToCaps() (stopped bool) {
 		if as.has(id) {
 			add(as.zones.of(d), as.draw(id))
 		} else {
-			add(as.zones.of(d), as.sites.atRest(d).Watts+as.sites.excessWatts(d)+as.nodeIdle(&d))
+			add(as.zones.of(d), as.sites.atRest(d).Watts+firstRest(&d, as.rate(d))+as.sites.excessWatts(d)+as.nodeIdle(&d))
 		}
 	}
 	var order []stoppable

@@ -112,6 +112,8 @@ type terms struct {
 	// terms, and therefore on any. See replica.go.
 	ageless  bool
 	replicas map[workload.JobID]bool
+	// firstRests holds the watts that caps leave for devices which an earlier solve has parked; see first_rest.go.
+	firstRests map[workload.DeviceID]int64
 	// joined ignores the pools and miners that fail on GPUs; see split.go.
 	joined bool
 

@@ -25,6 +25,9 @@ func newHeadroom(zs *zones, s *inventory) *headroom {
 	for z, watts := range s.undecided {
 		h.deduct(z, watts)
 	}
+	for id, watts := range s.terms.firstRests { // The order does not matter for sums.
+		h.deduct(zs.of(s.View.Devices.At(id)), watts)
+	}
 	h.keepSpare()
 	for _, c := range s.classes {
 		for z := c.key.zone; z != decide.None; z = zs.parent[z] {

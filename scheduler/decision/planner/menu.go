@@ -101,18 +101,6 @@ func (m *menus) ratingOf(d *state.Device) state.Rating {
 	return m.rater.Rate(d)
 }
 
-// unknownRest returns what a cap must leave for a parked device whose draw at rest is yet to be measured.
-func (m *menus) unknownRest(d *state.Device) int64 {
-	if d.Assigned.Kind != workload.Parked || d.Sim {
-		return 0
-	}
-	rating := m.ratingOf(d)
-	if rating.Profile != nil || !rating.Learns() || rating.RestMeasured() || d.Reason.Code == workload.CodeNew {
-		return 0
-	}
-	return rating.AtMeter(d.Kind.RestWatts())
-}
-
 // remeasured reports whether a measurement contradicts the figures by which a device was assigned to mine. Its
 // dwell then ends, as a dwell guards only against price changes.
 func (m *menus) remeasured(d *state.Device, menu *menu) bool {

@@ -9,7 +9,7 @@ import (
 // passes lists, in stages, what may improve a round after its first solve. A pass that decides again gets the
 // checked solve and all stages before its own.
 var passes = [][]pass{
-	{(*Round).avoidLeavingDevices, (*Round).keepDwell},
+	{(*Round).avoidLeavingDevices, (*Round).keepDwell, (*Round).leaveRoomForFirstRests},
 	{(*Round).joinSplitClasses, (*Round).keepGuarantees, (*Round).weighOffers, (*Round).weighPeaks, (*Round).choosePaces, (*Round).keepReplicas, (*Round).decideByCard},
 	{(*Round).prepareForCaps},
 }
