@@ -20,8 +20,11 @@ type queue struct {
 	asked  []workload.JobID         // ascending
 	claims map[workload.JobID]claim // of those asked about
 	owed   map[workload.JobID]bool  // within their tenants' guarantees; see guarantee.go
-	cut    bool                     // some that could start are not asked about
-	topBid workload.Rate
+	// maxWidths keeps a covered job that was outbid within its guarantee. Any wider, it would lose its cover with the
+	// start, be outbid again, and start again.
+	maxWidths map[workload.JobID]int
+	cut       bool // some that could start are not asked about
+	topBid    workload.Rate
 }
 
 // Bounds of one round's question. A queue is asked about from its head; what
