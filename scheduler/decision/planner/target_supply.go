@@ -59,16 +59,23 @@ func (rb *rowBuilder) miningLot(g *goal, ci int) lookahead.Lot {
 	return lot
 }
 
-// knownJobs seats the board's jobs on some classes: those that the target counts first, then by their pay. A job that
-// pays ends with its time limit. Any other waits, so every hour could have it.
+// knownJobs seats the board's jobs on some classes: those that the target counts first, then those that run, then by
+// their pay. A queued job would otherwise take the only seat of a running one, and the pace would change with each
+// start. A job that pays ends with its time limit. Any other waits, so every hour could have it.
 func (rb *rowBuilder) knownJobs(g *goal, classes []int, until workload.Instant) (out []jobLot) {
 	free := make([]int, len(rb.inventory.classes))
 	for _, ci := range classes {
 		free[ci] = len(rb.inventory.classes[ci].devices)
 	}
 	offers := slices.DeleteFunc(slices.Clone(rb.offering.offers), func(o offer) bool { return free[o.class] == 0 })
+	turn := func(o offer) int {
+		if rb.problem.Jobs[o.job].Current != decide.None {
+			return 0
+		}
+		return 1
+	}
 	slices.SortStableFunc(offers, func(a, b offer) int {
-		return cmp.Or(cmp.Compare(b.money.Gross, a.money.Gross), cmp.Compare(b.width, a.width))
+		return cmp.Or(cmp.Compare(turn(a), turn(b)), cmp.Compare(b.money.Gross, a.money.Gross), cmp.Compare(b.width, a.width))
 	})
 	seated, at := make([]bool, len(rb.offering.jobs)), map[jobLot]int{}
 	for _, counted := range []bool{true, false} {
