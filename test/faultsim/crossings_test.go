@@ -114,6 +114,60 @@ func TestAGuaranteeOutranksADemandCharge(t *testing.T) {
 	s.wantFirstAttemptAfter(2 * time.Minute)
 }
 
+// The job needs one GPU, but the power of two miners.
+func TestAJobNamesTheFloorWhosePowerItWouldTake(t *testing.T) {
+	s := newScenario(t, 1)
+	s.addNode("n1", s.north("cap: 1100W"), "", g2.simulated().times(3)...)
+	s.write("{kind: Target, name: t, use: coin/KAS, measure: power, min: 600W}")
+	s.start()
+	s.playFor(15 * time.Minute)
+	s.do(state.Command{Submit: &state.JobSubmitted{Spec: trainingJob(1, payingBid)}})
+	s.playFor(time.Minute)
+	if got := s.state.Jobs.At(1).Reason; got.Code != workload.CodeTarget {
+		t.Errorf("got %s: %s; want %s", got.Code, got.Sentence("USD"), workload.CodeTarget)
+	}
+}
+
+func TestAnElasticJobThatIsOutbidRunsOnWithinItsGuarantee(t *testing.T) {
+	s := newScenario(t, 1)
+	s.addNode("n1", s.north("cap: 1MW"), "", g1.simulated().times(4)...)
+	s.write("{kind: Tenant, name: lab, guarantee: 2 GPU, borrow: 2 GPU}\n---\n{kind: Tenant, name: default}")
+	s.start()
+	s.playFor(time.Minute)
+	elastic := trainingJob(1, payingBid/2)
+	elastic.Tenant, elastic.Gang.Elastic = "lab", &workload.Elastic{Min: 1, Max: 4, Step: 1}
+	for _, spec := range []workload.Spec{elastic, trainingJob(4, 2*payingBid)} {
+		s.do(state.Command{Submit: &state.JobSubmitted{Spec: spec}})
+		s.playFor(10 * time.Minute)
+	}
+	j := s.state.Jobs.At(1)
+	if a, _ := j.Current(); a.Number != 2 || a.Phase != workload.Running || len(a.Devices) != 2 {
+		t.Errorf("got attempt %d %s on %v, want the second one running on 2 GPUs", a.Number, a.Phase, a.Devices)
+	}
+}
+
+// The floor leaves two GPUs to three jobs, and each job pays more on a fast GPU.
+func TestAMonthlyFloorLetsNoJobStartThatItMustStop(t *testing.T) {
+	s := newScenario(t, 1)
+	north := s.north("cap: 1MW")
+	s.addNode("n1", north, "", g1.simulated().times(4)...)
+	s.addNode("n2", north, "", g2.simulated().times(2)...)
+	s.write("{kind: Target, name: t, use: coin/KAS, measure: devices, of: owned, min: 60%, per: month}")
+	s.start()
+	s.playFor(time.Minute)
+	for range 3 {
+		s.do(state.Command{Submit: &state.JobSubmitted{Spec: trainingJob(1, payingBid)}})
+		s.playFor(time.Minute)
+	}
+	s.do(state.Command{Steer: &state.JobSteered{Job: 1, Requeue: true}})
+	s.playFor(20 * time.Minute)
+	for _, id := range s.state.JobIDs() {
+		if got := len(s.state.Jobs.At(id).Attempts); got > 2 {
+			t.Errorf("job %d: got %d attempts, want at most 2", id, got)
+		}
+	}
+}
+
 func (s scenario) wantFirstAttemptAfter(d time.Duration) {
 	s.t.Helper()
 	s.playFor(d)

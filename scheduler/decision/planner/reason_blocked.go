@@ -62,20 +62,51 @@ func (r *Round) opposes(row, f int) bool {
 	o := b.Problem.Offers[f]
 	with := decide.Plan{Cells: slices.Clone(r.Result.Plan.Cells), Jobs: slices.Clone(r.Result.Plan.Jobs)}
 	with.Jobs[o.Job] = f
-	missing := o.Width
-	for i, cell := range b.Problem.Mining {
-		if cell.Class == o.Class {
-			miners := with.Cells[i].Keep + with.Cells[i].Enter
-			stopped := min(missing, miners)
-			with.Cells[i] = decide.CellPlan{Keep: miners - stopped}
-			missing -= stopped
-		}
-	}
+	r.displaceMiners(with, o, b.Problem.Rows[row])
 	if rule := b.Problem.Rows[row]; rule.Kind == decide.RowAmount && b.miss(rule, with) > b.miss(rule, r.Result.Plan) {
 		return true // The amount that was searched for a share may ask for more than the share.
 	}
 	after := n.slack(b.reached(n.goal, with))
 	return after < min(0, n.slack(b.reached(n.goal, r.Result.Plan)))
+}
+
+// displaceMiners takes the miners out of a plan whose devices an offer needs, and then those whose power it needs. Of
+// the latter, the miners that a row counts go last.
+func (r *Round) displaceMiners(plan decide.Plan, o decide.Offer, row decide.Row) {
+	b, draw := r.Board, slices.Clone(r.draw)
+	add := func(class int, watts int64) {
+		for z := b.inventory.classes[class].key.zone; z != decide.None; z = b.zones.parent[z] {
+			draw[z] += watts
+		}
+	}
+	aboveIdle := func(m decide.MiningCell) int64 { return m.WattsMeter - b.inventory.classes[m.Class].idle.Watts }
+	stop := func(cell int, wanted int64) int64 {
+		m, miners := b.Problem.Mining[cell], plan.Cells[cell].Keep+plan.Cells[cell].Enter
+		stopped := min(wanted, miners)
+		plan.Cells[cell] = decide.CellPlan{Keep: miners - stopped}
+		add(m.Class, -stopped*aboveIdle(m))
+		return stopped
+	}
+
+	class := b.inventory.classes[o.Class]
+	add(o.Class, o.WattsMeter-o.Width*class.idle.Watts)
+	missing := o.Width
+	for i, m := range b.Problem.Mining {
+		if m.Class == o.Class {
+			missing -= stop(i, missing)
+		}
+	}
+	for z := class.key.zone; z != decide.None; z = b.zones.parent[z] {
+		limit := b.Problem.Zones[z].CapW
+		for _, counted := range []bool{false, true} {
+			for i, m := range b.Problem.Mining {
+				frees := aboveIdle(m) > 0 && b.zones.below(b.inventory.classes[m.Class].key.zone, z)
+				if limit >= 0 && draw[z] > limit && frees && row.CountsCoin(m.Coin) == counted {
+					stop(i, workload.MulDiv(draw[z]-limit, 1, aboveIdle(m), workload.Up))
+				}
+			}
+		}
+	}
 }
 
 // miss returns by how much a plan misses the row of an amount.
