@@ -99,7 +99,7 @@ func (r *record) steer(client, n int, rng *rand.Rand, job string) {
 	request := fmt.Sprintf("client-%d-%d-step", client, n)
 	op := porcupine.Operation{ClientId: client, Input: s, Call: int64(time.Since(r.began)), Output: ""}
 	var j *sluicev1.Job
-	r.any(rng, func(ctx context.Context, to *server) (err error) {
+	_, applied := r.any(rng, func(ctx context.Context, to *server) (err error) {
 		switch s.verb {
 		case "hold":
 			j, err = to.HoldJob(ctx, &sluicev1.HoldJobRequest{Id: job, RequestId: request})
@@ -120,7 +120,7 @@ func (r *record) steer(client, n int, rng *rand.Rand, job string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.steps = append(r.steps, op)
-	if j != nil { // the answer shows the job at some moment of the call
+	if j != nil && applied { // the answer shows the job at some moment of the call
 		op.Input, op.Output = step{job: job}, j.Phase
 		r.steps = append(r.steps, op)
 	}
@@ -132,19 +132,22 @@ func (r *record) wrong(format string, args ...any) {
 	r.fault = append(r.fault, fmt.Sprintf(format, args...))
 }
 
-// any calls servers in turn from a drawn one until one acknowledges.
-func (r *record) any(rng *rand.Rand, f func(context.Context, *server) error) *server {
+// any calls servers in turn from a drawn one until one acknowledges. That server may not have applied the command:
+// after half of the call's time, a follower that has lost its leader answers without it (part.AwaitCommitted).
+func (r *record) any(rng *rand.Rand, f func(context.Context, *server) error) (s *server, applied bool) {
+	const timeout = time.Second
 	for n := rng.IntN(3); ; n++ {
-		s := r.c.servers[n%3]
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		s = r.c.servers[n%3]
+		began := time.Now()
+		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		err := f(ctx, s)
 		cancel()
 		if err == nil {
-			return s
+			return s, time.Since(began) < timeout/2
 		}
 		if grpcstatus.Code(err) == codes.InvalidArgument { // it stays so
 			r.wrong("server %s: %v", s.id, err)
-			return s
+			return s, false
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
@@ -177,7 +180,7 @@ func (r *record) client(name int, stop <-chan struct{}) {
 		}
 		if n%3 == 0 {
 			op := porcupine.Operation{ClientId: name, Input: step{"cancel", w.job}, Call: int64(time.Since(r.began)), Output: ""}
-			s := r.any(rng, func(ctx context.Context, s *server) error {
+			s, applied := r.any(rng, func(ctx context.Context, s *server) error {
 				_, err := s.CancelJob(ctx, &sluicev1.CancelJobRequest{Id: w.job, RequestId: w.request + "-cancel"})
 				return err
 			})
@@ -186,7 +189,7 @@ func (r *record) client(name int, stop <-chan struct{}) {
 			r.steps = append(r.steps, op)
 			r.mu.Unlock()
 			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-			if st, err := s.GetStatus(ctx, &sluicev1.GetStatusRequest{}); err == nil { // it has applied the cancellation
+			if st, err := s.GetStatus(ctx, &sluicev1.GetStatusRequest{}); err == nil && applied {
 				w.cancelled = st.LogIndex
 			}
 			cancel()
