@@ -22,12 +22,8 @@ type budget struct {
 	rebid map[string]bool
 }
 
-const (
-	// replicaReserve is the longest time for which a budget must cover a replica before it starts.
-	replicaReserve = 17 * time.Minute
-	// maxSpeed is that of the fastest drawn GPU.
-	maxSpeed = 2
-)
+// replicaReserve is the longest time for which a budget must cover a replica before it starts.
+const replicaReserve = 17 * time.Minute
 
 // drawBudget gives one tenant a budget that a few jobs use up.
 func (w *world) drawBudget() {
@@ -75,8 +71,8 @@ func (b *budget) count(m *machine) {
 	}
 }
 
-// priceFor returns what a job pays for an hour of the machine.
-func (m *machine) priceFor(spec workload.Spec) float64 {
+// priceFor returns what a job pays for an hour of one such device.
+func (m model) priceFor(spec workload.Spec) float64 {
 	return cmp.Or(m.speed, 1) * float64(spec.Value.Bid) / 1e6
 }
 
@@ -135,13 +131,13 @@ func (w *world) exceedsBudget(waiting *state.Job) bool {
 	return sum*(1+booksError) > b.amount
 }
 
-// maxCost returns the most that a budget may set aside for a job on some GPUs.
+// maxCost returns the most that a budget may set aside for a job on some GPUs. The fastest drawn GPU is a g2.
 func maxCost(spec workload.Spec, gpus int) float64 {
 	span := cmp.Or(spec.Limits.Time, 31*24*time.Hour)
 	if spec.Replica != nil {
 		span = replicaReserve
 	}
-	return float64(gpus) * maxSpeed * float64(spec.Value.Bid) / 1e6 * span.Hours()
+	return float64(gpus) * g2.priceFor(spec) * span.Hours()
 }
 
 // nearlySpent reports whether a bill has reached the share of the budget at which people want to hear of it.

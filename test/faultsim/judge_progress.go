@@ -3,7 +3,6 @@ package faultsim
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -244,7 +243,7 @@ func (w *world) mayWait(j *state.Job, room []*node) bool {
 		mayBeBound := len(j.Attempts) > 0 // Its checkpoint may lie under the cap.
 		return len(powered) == 0 || mayBeBound && slices.ContainsFunc(w.nodes, capped)
 	case workload.CodeQuota:
-		if t := w.target; t != nil && t.ceiling && t.use == "tenant/"+string(j.Spec.Tenant) && strings.Contains(j.Reason.Sentence("USD"), "Target/") {
+		if j.Reason.Text(workload.FigRule) == "Target/goal" && w.target.limits(j.Spec.Tenant) {
 			return true
 		}
 		limit, limited := w.quotas[j.Spec.Tenant]

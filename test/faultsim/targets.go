@@ -2,6 +2,8 @@ package faultsim
 
 import (
 	"strings"
+
+	"github.com/sluice-project/sluice/workload"
 )
 
 // target is a Target as the judges know it.
@@ -46,6 +48,11 @@ func (w *world) drawTarget() {
 }
 
 func (t *target) mines() bool { return t.use == "mining" || strings.HasPrefix(t.use, "coin/") }
+
+// limits reports whether there is a target, and it is a ceiling on a tenant.
+func (t *target) limits(tenant workload.TenantName) bool {
+	return t != nil && t.ceiling && t.use == "tenant/"+string(tenant)
+}
 
 // favoursOthers reports whether the target can keep a job from GPUs, or a miner at work that does not pay.
 func (t *target) favoursOthers() bool {
