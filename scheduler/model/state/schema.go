@@ -26,12 +26,14 @@ const (
 	Version12 = 12
 	// Version13 is that of the release 632227f8. It added the fields with the tag since:"13".
 	Version13 = 13
-	// Version14 is not released yet. It adds the fields with the tag since:"14".
+	// Version14 is that of the release 73dc0459. It added the fields with the tag since:"14".
 	Version14 = 14
+	// Version15 is not released yet. It adds the fields with the tag since:"15".
+	Version15 = 15
 
 	// SchemaVersion is the newest. A new kind of command, or a new field of an old kind, needs
 	// a version that was not released yet, as its tag since.
-	SchemaVersion = Version14
+	SchemaVersion = Version15
 )
 
 // Needs is the version that a server must read to take the command.
