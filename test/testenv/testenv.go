@@ -26,6 +26,26 @@ func LongOnly(t testing.TB, why string) {
 	}
 }
 
+// Size is the extent of a campaign: short in make test, and full in make test-all.
+func Size[T any](short, full T) T {
+	if testing.Short() {
+		return short
+	}
+	return full
+}
+
+// Sample returns n evenly spaced cases of a table in make test, and the whole table in make test-all.
+func Sample[T any](cases []T, n int) []T {
+	if !testing.Short() || len(cases) <= n {
+		return cases
+	}
+	sample := make([]T, n)
+	for i := range sample {
+		sample[i] = cases[i*len(cases)/n]
+	}
+	return sample
+}
+
 // Race reports whether the tests run under the race detector.
 func Race() bool {
 	info, _ := debug.ReadBuildInfo()

@@ -25,6 +25,8 @@ func TestOnlyAFullPassInTheSameFormIsLeftOut(t *testing.T) {
 		{"skipped a subtest", plain, "skip:TestA/part pass:TestA", true},
 		{"long form in a method", "type D struct{ C }; func TestA() { D{}.play() }; func (*C) play() { testing.Short() }", "pass:TestA", true},
 		{"method of another type", "func TestA() { D{}.play() }; func (*C) play() { testing.Short() }", "pass:TestA", false},
+		{"campaign's size", "func TestA() { testenv.Size(1, 9) }", "pass:TestA", true},
+		{"sample of a table", "func TestA() { testenv.Sample(cases, 1) }", "pass:TestA", true},
 		{"long form in TestMain", plain + "; func TestMain() { testing.Short() }", "pass:TestA", true},
 		{"property", "func TestA() { rapid.Check() }", "pass:TestA", true},
 		{"more as root", "var root = os.Geteuid() == 0; func TestA() { if root {} }", "pass:TestA", true},

@@ -13,7 +13,7 @@ import (
 
 // switches let a test do more without -short, as root, with a tool or with the recorded inputs.
 // Package rapid draws fewer cases under -short, and a script of testscript can ask for a tool.
-var switches = []string{"testing.Short", "rapid.Check", "rapid.MakeCheck", "testscript.Run",
+var switches = []string{"testing.Short", "testenv.Size", "testenv.Sample", "rapid.Check", "rapid.MakeCheck", "testscript.Run",
 	"os.Geteuid", "os.Getuid", "exec.LookPath", `"SLUICE_DATA"`}
 
 var testName = regexp.MustCompile(`^(Test|Fuzz|Example)`)
