@@ -23,7 +23,6 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config/configtest"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/sessions"
-	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 )
 
 var (
@@ -75,7 +74,7 @@ func newRig(ctx context.Context) (r *rig, err error) {
 		}
 	}()
 	r.server, err = scheduler.New(scheduler.Config{ID: "s1", Dir: filepath.Join(dir, "server"), GRPC: "127.0.0.1:0", HTTP: "127.0.0.1:0", Raft: "127.0.0.1:0",
-		Bootstrap: true, Volatile: true, Timers: raftlog.LoneTimers(), Version: "bench",
+		Bootstrap: true, Volatile: true, Version: "bench",
 		Log: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))})
 	if err != nil {
 		return r, err

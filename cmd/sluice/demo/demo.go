@@ -35,7 +35,6 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/parts/sessions"
-	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/atomicfile"
 )
@@ -226,7 +225,7 @@ func (d *cluster) prepare(ctx context.Context, onFatal func(error)) error {
 	d.onClose(func() error { d.pool.Close(); return nil })
 	conf := scheduler.Config{
 		ID: "dev", Dir: d.serverDir(), GRPC: d.o.grpc, HTTP: d.o.http, Raft: "127.0.0.1:0", Bootstrap: true,
-		Volatile: d.o.dir == "", Replay: true, Held: true, Demo: true, Timers: raftlog.LoneTimers(),
+		Volatile: d.o.dir == "", Replay: true, Held: true, Demo: true,
 		Origins: d.o.origins, Version: release.Version(), Fatal: onFatal, Log: d.log}
 	if d.story != nil && d.isNew() {
 		if err := d.seedPast(ctx, conf); err != nil {

@@ -76,12 +76,6 @@ func TimersFor(election time.Duration) Timers {
 	return Timers{Heartbeat: election, Election: election, Lease: election / 2, Commit: 25 * time.Millisecond}
 }
 
-// LoneTimers suit a server without peers, which still waits out one election
-// timeout at each start: it leads within 150 ms.
-func LoneTimers() Timers {
-	return Timers{Heartbeat: 20 * time.Millisecond, Election: 20 * time.Millisecond, Lease: 20 * time.Millisecond, Commit: 5 * time.Millisecond}
-}
-
 // Snapshots says when the log is folded into a snapshot. Zero fields take the
 // shipped values: every 2 min if 8,192 entries are new, keeping 10,240 entries
 // for followers that are a little behind.

@@ -35,7 +35,7 @@ func TestCutsAreCounted(t *testing.T) {
 
 func TestCutsCauseASnapshot(t *testing.T) {
 	g := newGroup(t)
-	m := g.start("s1", func(c *Config) { c.Bootstrap, c.Timers, c.segmentSize = true, LoneTimers(), 4<<10 })
+	m := g.start("s1", func(c *Config) { c.Bootstrap, c.segmentSize = true, 4<<10 })
 	g.waitLeader(m)
 	for n := range uint64(3 * cutsTrailing) {
 		g.must(m, n)

@@ -104,6 +104,16 @@ func (g *gate) pass() {
 	}
 }
 
+// campaignIfAlone spares the only server of a group its election timeout, since no other server can lead.
+func (g *gate) campaignIfAlone() {
+	servers := g.r.Servers()
+	if len(servers) != 1 || servers[0].ID != g.r.conf.ID || servers[0].Life != g.r.life {
+		return
+	}
+	request := &raft.TimeoutNowRequest{RPCHeader: g.r.header()}
+	g.calls <- raft.RPC{Command: request, RespChan: make(chan raft.RPCResponse, 1)}
+}
+
 // former is the leader that a candidate still has a note of, or "".
 func (g *gate) former() raft.ServerAddress {
 	if g.r.raft == nil || g.r.raft.State() != raft.Candidate {

@@ -27,7 +27,7 @@ func TestEntriesMeetTheSnapshot(t *testing.T) {
 	if err := Plant(filepath.Join(g.dir, "s1"), Seed{ID: "s1", Address: l.Addr().String(), Index: end, Term: term, State: state}); err != nil {
 		t.Fatal(err)
 	}
-	m := g.start("s1", func(c *Config) { c.Listener, c.Timers = l, LoneTimers() })
+	m := g.start("s1", func(c *Config) { c.Listener = l })
 	g.waitLeader(m)
 	g.must(m, 1)
 	for _, c := range []struct {

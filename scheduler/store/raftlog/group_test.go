@@ -226,6 +226,8 @@ func (g *group) start(id string, set ...func(*Config)) *member {
 		conf.transport = func(r *Replica, _ hclog.Logger) transport {
 			return g.network.join(raftID(id, r.life), raft.ServerAddress(conf.Advertise), r.stranger)
 		}
+	} else { // In real time, no stall of the machine may depose a leader or count as a hung disk.
+		conf.Timers, conf.WriteDeadline = TimersFor(time.Minute), time.Minute
 	}
 	for _, f := range set {
 		f(&conf)

@@ -22,14 +22,15 @@ import (
 func TestLostDiskNeitherVotesNorFollows(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t)
-	ms := g.three()
+	electing := func(c *Config) { c.Timers = ShippedTimers() }
+	ms := g.three(electing)
 	last := g.must(ms[0], 0)
 	g.caughtUp(ms[2], last)
 	g.kill(ms[2])
 	if err := os.RemoveAll(ms[2].conf.Dir); err != nil {
 		t.Fatal(err)
 	}
-	fresh := g.start("s3", func(c *Config) { c.Listener = listenOn(t, ms[2].conf.Advertise) })
+	fresh := g.start("s3", electing, func(c *Config) { c.Listener = listenOn(t, ms[2].conf.Advertise) })
 	wait.Until(g.t, "it learns that it is not the one looked for", func() bool { return fresh.Trouble() != nil })
 	if err := fresh.Trouble(); workload.KindOf(err) != workload.Conflict || !strings.Contains(workload.NextOf(err), "cluster remove s3") {
 		t.Errorf("it says %v; next: %s", err, workload.NextOf(err))
@@ -48,9 +49,13 @@ func TestLostDiskNeitherVotesNorFollows(t *testing.T) {
 		t.Errorf("it was sent entries: %+v", s)
 	}
 
-	back := g.start("s2", func(c *Config) { c.Listener = listenOn(t, ms[1].conf.Advertise) })
-	leader := g.waitLeader(ms[0], back)
-	if err := leader.AddVoter(t.Context(), fresh.self()); workload.KindOf(err) != workload.Conflict || !strings.Contains(workload.NextOf(err), "cluster remove s3") {
+	back := g.start("s2", electing, func(c *Config) { c.Listener = listenOn(t, ms[1].conf.Advertise) })
+	var err error
+	wait.Until(g.t, "a leader answers", func() bool {
+		err = g.waitLeader(ms[0], back).AddVoter(t.Context(), fresh.self())
+		return workload.KindOf(err) != workload.NotLeader && workload.KindOf(err) != workload.Unavailable
+	})
+	if workload.KindOf(err) != workload.Conflict || !strings.Contains(workload.NextOf(err), "cluster remove s3") {
 		t.Errorf("taken in beside its former life: %v", err)
 	}
 	wait.Until(g.t, "its former life is removed", func() bool { return g.waitLeader(ms[0], back).Remove(t.Context(), "s3") == nil })
@@ -88,7 +93,7 @@ func TestSecondGroupEnds(t *testing.T) {
 // A directory restored from an old copy lacks what the history holds.
 func TestOldCopyIsRefused(t *testing.T) {
 	g := newGroup(t)
-	m := g.start("s1", func(c *Config) { c.Bootstrap, c.Timers = true, LoneTimers() })
+	m := g.start("s1", func(c *Config) { c.Bootstrap = true })
 	g.waitLeader(m)
 	last := g.must(m, 0)
 	g.kill(m)
@@ -318,30 +323,32 @@ func TestCheckpointOfReplacedEntries(t *testing.T) {
 // the third gone there is nobody who could tell it of the new member.
 func TestVoteForAMemberNotHeardOf(t *testing.T) {
 	t.Parallel()
-	g := newGroup(t)
-	// The first server has to add the new one within its lease, as nobody else is left to renew it.
-	patient := func(c *Config) {
-		c.Timers = Timers{Heartbeat: 2 * time.Second, Election: 2 * time.Second, Lease: 2 * time.Second, Commit: 25 * time.Millisecond}
-	}
-	ms := g.three(patient)
-	first, away, lost := ms[0], ms[1], ms[2]
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	g.kill(lost)
-	if err := os.RemoveAll(lost.conf.Dir); err != nil {
-		t.Fatal(err)
-	}
-	wait.Until(g.t, "its former life is removed", func() bool { return g.waitLeader(first, away).Remove(ctx, "s3") == nil })
-	g.caughtUp(away, g.must(first, 1))
-	again := g.start("s3", patient)
-	g.kill(away)
+	synctest.Test(t, func(t *testing.T) {
+		g := newVirtualGroup(t)
+		// The first server has to add the new one within its lease, as nobody else is left to renew it.
+		patient := func(c *Config) {
+			c.Timers = Timers{Heartbeat: 2 * time.Second, Election: 2 * time.Second, Lease: 2 * time.Second, Commit: 25 * time.Millisecond}
+		}
+		ms := g.three(patient)
+		first, away, lost := ms[0], ms[1], ms[2]
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		g.kill(lost)
+		if err := os.RemoveAll(lost.conf.Dir); err != nil {
+			t.Fatal(err)
+		}
+		wait.Until(g.t, "its former life is removed", func() bool { return g.waitLeader(first, away).Remove(ctx, "s3") == nil })
+		g.caughtUp(away, g.must(first, 1))
+		again := g.start("s3", patient)
+		g.kill(away)
 
-	wait.Until(g.t, "it joins anew", func() bool { return first.AddVoter(ctx, again.self()) == nil })
-	last := g.must(first, 2)
-	g.caughtUp(again, last)
-	g.kill(first) // and its disk is never seen again
+		wait.Until(g.t, "it joins anew", func() bool { return first.AddVoter(ctx, again.self()) == nil })
+		last := g.must(first, 2)
+		g.caughtUp(again, last)
+		g.kill(first) // and its disk is never seen again
 
-	back := g.start("s2", patient, func(c *Config) { c.Listener = listenOn(t, away.conf.Advertise) })
-	wait.Until(g.t, "the new member leads", again.IsLeader)
-	g.caughtUp(back, last)
+		back := g.start("s2", patient)
+		wait.Until(g.t, "the new member leads", again.IsLeader)
+		g.caughtUp(back, last)
+	})
 }

@@ -141,7 +141,8 @@ func (r *Replica) start(log *hclogger) error {
 	if err != nil {
 		return fmt.Errorf("reading the log: %w", err)
 	}
-	r.trans = newGate(r.conf.transport(r, log.Named("net")), r, snaps)
+	inbound := newGate(r.conf.transport(r, log.Named("net")), r, snaps)
+	r.trans = inbound
 	if r.conf.Bootstrap && !has {
 		first := raft.Configuration{Servers: []raft.Server{{
 			Suffrage: raft.Voter, ID: rc.LocalID, Address: r.trans.LocalAddr()}}}
@@ -161,6 +162,7 @@ func (r *Replica) start(log *hclogger) error {
 		return ok
 	})
 	r.raft.RegisterObserver(r.obs)
+	inbound.campaignIfAlone()
 	r.hear()
 	r.done.Go(func() { r.watch(seen) })
 	r.done.Go(r.keepRoom)

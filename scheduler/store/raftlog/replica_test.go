@@ -137,9 +137,23 @@ func TestForwardedCommandDoesNotWaitForADeposedLeader(t *testing.T) {
 	})
 }
 
+func TestLoneServerWaitsForNoElectionTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newVirtualGroup(t)
+		for _, start := range []string{"first", "second"} {
+			m := g.start("s1", func(c *Config) { c.Bootstrap = true })
+			synctest.Wait()
+			if !m.IsLeader() {
+				t.Errorf("the %s start: got a %s, want a leader", start, m.Stats().State)
+			}
+			g.kill(m)
+		}
+	})
+}
+
 func TestLoneServerLeadsAtOnceAndReplaysItsLog(t *testing.T) {
 	g := newGroup(t)
-	lone := func(c *Config) { c.Bootstrap, c.Timers = true, LoneTimers() }
+	lone := func(c *Config) { c.Bootstrap = true }
 	begin := time.Now()
 	m := g.start("s1", lone)
 	g.waitLeader(m)
@@ -362,7 +376,7 @@ func TestRaftPortTakesOnlyServers(t *testing.T) {
 func TestDamagedSnapshotIsRefused(t *testing.T) {
 	g := newGroup(t)
 	lone := func(c *Config) {
-		c.Bootstrap, c.Timers = true, LoneTimers()
+		c.Bootstrap = true
 		c.Snapshots = Snapshots{Interval: time.Hour, Threshold: 1 << 30, Trailing: 1}
 	}
 	m := g.start("s1", lone)

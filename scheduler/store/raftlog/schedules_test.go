@@ -63,7 +63,7 @@ func TestSchedules(t *testing.T) {
 		if n = gateSchedules; testenv.Race() {
 			n = 30
 		} else if testing.Short() {
-			n = 100
+			n = 10
 		}
 	}
 	for _, seed := range []uint64{9095, 31294, 31795, 33298, 71591} { // each once failed

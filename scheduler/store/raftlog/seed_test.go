@@ -32,7 +32,7 @@ func TestPlantedGroupGoesOn(t *testing.T) {
 	if err := Plant(dir, seed); workload.KindOf(err) != workload.Conflict {
 		t.Errorf("planted twice: %v", err)
 	}
-	here := func(c *Config) { c.Listener, c.Timers = l, LoneTimers() }
+	here := func(c *Config) { c.Listener = l }
 	m := g.start("s1", here)
 	g.waitLeader(m)
 	if i := g.must(m, 1); i <= index {

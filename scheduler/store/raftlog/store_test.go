@@ -159,55 +159,56 @@ func TestLeaderWithABadDiskLeaves(t *testing.T) {
 		{"A11 fsync error", func(d *badDisk) { d.failed.Store(&errTest) }, errTest.Error()},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			g := newGroup(t)
-			disks := map[string]*badDisk{}
-			ms := g.three(func(conf *Config) {
-				// The logs are in memory: a real disk that others keep busy would miss the deadline too.
-				conf.WriteDeadline = time.Second
-				conf.openStore = func(string, hclog.Logger) (store, error) { return memory{raft.NewInmemStore()}, nil }
-				conf.wrapStore = func(s store) store {
-					d := &badDisk{store: s, hang: make(chan struct{})}
-					disks[conf.ID] = d
-					return d
+			synctest.Test(t, func(t *testing.T) {
+				g := newVirtualGroup(t)
+				disks := map[string]*badDisk{}
+				ms := g.three(func(conf *Config) {
+					conf.WriteDeadline = time.Second
+					conf.openStore = func(string, hclog.Logger) (store, error) { return memory{raft.NewInmemStore()}, nil }
+					conf.wrapStore = func(s store) store {
+						d := &badDisk{store: s, hang: make(chan struct{})}
+						disks[conf.ID] = d
+						return d
+					}
+				})
+				g.must(ms[0], 0)
+				c.do(disks["s1"])
+				begin := time.Now()
+				ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+				defer cancel()
+				if _, _, err := ms[0].Propose(ctx, command(1)); err == nil {
+					t.Error("a write to a bad disk was acknowledged")
 				}
-			})
-			g.must(ms[0], 0)
-			c.do(disks["s1"])
-			begin := time.Now()
-			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-			defer cancel()
-			if _, _, err := ms[0].Propose(ctx, command(1)); err == nil {
-				t.Error("a write to a bad disk was acknowledged")
-			}
-			select {
-			case err := <-ms[0].fatal:
-				if !strings.Contains(err.Error(), c.want) || workload.NextOf(err) == "" {
-					t.Errorf("the hook was told %v", err)
+				select {
+				case err := <-ms[0].fatal:
+					if !strings.Contains(err.Error(), c.want) || workload.NextOf(err) == "" {
+						t.Errorf("the hook was told %v", err)
+					}
+				case <-ctx.Done():
+					close(disks["s1"].hang)
+					t.Fatal("the server with the bad disk stays")
 				}
-			case <-ctx.Done():
+				g.waitLeader(ms[1], ms[2])
+				var last uint64
+				for n := uint64(2); last == 0; n++ {
+					i, _, err := ms[1].Propose(ctx, command(n))
+					if err == nil {
+						last = i
+					} else if ctx.Err() != nil {
+						t.Fatal(err)
+					}
+				}
+				t.Logf("first write accepted %s after the fault, write deadline %s", time.Since(begin).Round(time.Millisecond), ms[0].conf.WriteDeadline)
+				if s := ms[0].Stats(); s.State != "stopped" || s.Broken == nil {
+					t.Errorf("the server with the bad disk says %+v", s)
+				}
+				if _, _, err := ms[0].Propose(ctx, command(1)); workload.KindOf(err) != workload.Unavailable || !strings.Contains(err.Error(), "its disk failed") {
+					t.Errorf("the server with the bad disk answers %v", err)
+				}
+				g.caughtUp(ms[2], last)
+				ms[2].machine.check(t, "s3", 1)
 				close(disks["s1"].hang)
-				t.Fatal("the server with the bad disk stays")
-			}
-			g.waitLeader(ms[1], ms[2])
-			var last uint64
-			for n := uint64(2); last == 0; n++ {
-				i, _, err := ms[1].Propose(ctx, command(n))
-				if err == nil {
-					last = i
-				} else if ctx.Err() != nil {
-					t.Fatal(err)
-				}
-			}
-			t.Logf("first write accepted %s after the fault, write deadline %s", time.Since(begin).Round(time.Millisecond), ms[0].conf.WriteDeadline)
-			if s := ms[0].Stats(); s.State != "stopped" || s.Broken == nil {
-				t.Errorf("the server with the bad disk says %+v", s)
-			}
-			if _, _, err := ms[0].Propose(ctx, command(1)); workload.KindOf(err) != workload.Unavailable || !strings.Contains(err.Error(), "its disk failed") {
-				t.Errorf("the server with the bad disk answers %v", err)
-			}
-			g.caughtUp(ms[2], last)
-			ms[2].machine.check(t, "s3", 1)
-			close(disks["s1"].hang)
+			})
 		})
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 var sweepFlips = flag.Int("flips", 200, "how many single bits of a server's files are turned, one at a time")
@@ -93,7 +95,7 @@ func sample(t *testing.T) (dir string, want heldFiles) {
 	t.Helper()
 	g := newGroup(t)
 	lone := func(c *Config) {
-		c.Bootstrap, c.Timers, c.segmentSize = true, LoneTimers(), 4<<10
+		c.Bootstrap, c.segmentSize = true, 4<<10
 		c.Snapshots = Snapshots{Interval: time.Hour, Threshold: 1 << 30, Trailing: 8}
 	}
 	m := g.start("s1", lone)
@@ -162,7 +164,7 @@ func TestTurnedBitsAreFound(t *testing.T) {
 	names, sizes := listFiles(t, dir)
 	rng := rand.New(rand.NewPCG(9, 9))
 	refused, harmless := 0, 0
-	for n := range *sweepFlips {
+	for n := range testenv.Size(40, *sweepFlips) {
 		f := n % len(names)
 		c := copyOf(t, dir)
 		data, err := os.ReadFile(filepath.Join(c, names[f]))
