@@ -50,7 +50,7 @@ func TestOldHistoryMovesToTheBackups(t *testing.T) {
 	g := newTestGroup(t)
 	s := g.start("s1")
 	wait.Until(g.t, "s1 leads", func() bool { return s.leads() && s.cluster.Started() })
-	if err := g.again(func() error {
+	if err := again(func() error {
 		_, err := s.IssueToken(t.Context(), "person", "ann", []string{"viewer"}, 0, "bob")
 		return err
 	}); err != nil {

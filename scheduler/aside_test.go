@@ -19,7 +19,7 @@ import (
 // A follower tells a node who replaces its leader. Left alone, a server says how old its answers are.
 func TestAFollowerNamesTheNextLeaderAndMarksOldAnswers(t *testing.T) {
 	t.Parallel()
-	g := newTestGroup(t)
+	g := newElectingGroup(t)
 	s1 := g.start("s1")
 	wait.Until(g.t, "s1 leads", s1.leads)
 	token, err := s1.IssueToken(t.Context(), "person", "ann", []string{"admin"}, 0, "test")

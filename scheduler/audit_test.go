@@ -36,7 +36,7 @@ func TestWhoDidWhat(t *testing.T) {
 	ctx := g.asAdmin(s1, "ann")
 	wait.Until(g.t, "s2 knows ann", func() bool { return len(s2.machine.View().Bearers) == len(s1.machine.View().Bearers) })
 	of := func(s *Server) (sluicev1.OperatorClient, sluicev1.ClusterClient) {
-		conn := g.connect(s)
+		conn := connectClient(g.t, s)
 		return sluicev1.NewOperatorClient(conn), sluicev1.NewClusterClient(conn)
 	}
 	op, cluster := of(s2)

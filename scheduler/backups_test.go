@@ -26,7 +26,7 @@ func TestBackupsBySchedule(t *testing.T) {
 	g := newTestGroup(t)
 	s := g.start("s1")
 	wait.Until(g.t, "s1 leads", s.leads)
-	if err := g.again(func() error {
+	if err := again(func() error {
 		_, err := s.IssueToken(t.Context(), "person", "ann", []string{"viewer"}, 0, "bob")
 		return err
 	}); err != nil {

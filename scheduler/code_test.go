@@ -22,7 +22,7 @@ func TestCodeHasAnOwnerAndABackup(t *testing.T) {
 	g := newTestGroup(t)
 	s1, s2, s3 := g.three()
 	wait.Until(t, "s1 reads all commands", func() bool { return s1.machine.View().Agreed() == state.SchemaVersion })
-	admin, op := g.asAdmin(s1, "ann"), sluicev1.NewOperatorClient(g.connect(s1))
+	admin, op := g.asAdmin(s1, "ann"), sluicev1.NewOperatorClient(connectClient(g.t, s1))
 	member := func(name, tenant string) context.Context {
 		const policy = "{kind: Tenant, name: %[2]s}\n---\n{kind: RoleBinding, name: %[1]s, role: submitter, subjects: [%[1]s], scope: {tenant: %[2]s}}"
 		g.apply(admin, op, &sluicev1.ApplyPolicyRequest{Document: fmt.Sprintf(policy, name, tenant)})
@@ -36,7 +36,7 @@ func TestCodeHasAnOwnerAndABackup(t *testing.T) {
 	g.commit(s1, state.Command{Node: &state.NodeRegistered{Node: "n1", Site: "north", Devices: []workload.Device{{ID: "n1/0", Kind: workload.GPU, Model: "g1"}}}})
 	index := s1.machine.View().Index
 	wait.Until(t, "s3 has caught up", func() bool { return s3.machine.View().Index >= index })
-	digest, err := wire.UploadCode(rita, g.connect(s1), "", strings.NewReader("red's code"))
+	digest, err := wire.UploadCode(rita, connectClient(g.t, s1), "", strings.NewReader("red's code"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func TestCodeHasAnOwnerAndABackup(t *testing.T) {
 	}
 	submit := func(s *Server, who context.Context, dryRun bool) error {
 		document := "{kind: Job, name: a, gang: {gpus: 1}, run: {command: [ls], code: '" + digest + "'}}"
-		_, err := sluicev1.NewOperatorClient(g.connect(s)).SubmitJob(who, &sluicev1.SubmitJobRequest{Document: document, DryRun: dryRun})
+		_, err := sluicev1.NewOperatorClient(connectClient(g.t, s)).SubmitJob(who, &sluicev1.SubmitJobRequest{Document: document, DryRun: dryRun})
 		return err
 	}
 	for _, s := range []*Server{s1, s2, s3} {

@@ -27,9 +27,9 @@ func TestADataSetOnThreeServers(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s1, s2, s3 := g.three()
-	ctx, data := g.asAdmin(s1, "ann"), sluicev1.NewDataClient(g.connect(s1))
+	ctx, data := g.asAdmin(s1, "ann"), sluicev1.NewDataClient(connectClient(g.t, s1))
 	store := transfer.Store{RetryFor: time.Minute, Call: func(_ context.Context, f func(sluicev1.DataClient) error) error {
-		return g.again(func() error { return wire.FromStatus(f(data)) })
+		return again(func() error { return wire.FromStatus(f(data)) })
 	}}
 	check := func(_ any, err error) {
 		t.Helper()
@@ -64,7 +64,7 @@ func TestADataSetOnThreeServers(t *testing.T) {
 		t.Errorf("files sent at first, after a break, after a change and without one: got %v, want %v", got, want)
 	}
 	newest := func(s *Server) workload.Tree {
-		check(nil, g.again(func() error { return s.cluster.CaughtUp(t.Context()) }))
+		check(nil, again(func() error { return s.cluster.CaughtUp(t.Context()) }))
 		version, _ := s.cluster.View().Data.Sets["default/images"].Find("")
 		return version.Tree
 	}
@@ -76,7 +76,7 @@ func TestADataSetOnThreeServers(t *testing.T) {
 	}
 
 	fault := &sluicev1.TransferFault{Dir: tree.Dir, Upload: tree.Upload, Text: "bad", Damaged: true}
-	check(nil, g.again(func() error {
+	check(nil, again(func() error {
 		_, err := node.ReportCache(t.Context(), &sluicev1.ReportCacheRequest{Faults: []*sluicev1.TransferFault{fault}})
 		return wire.FromStatus(err)
 	}))
@@ -99,7 +99,7 @@ func TestADataSetOnThreeServers(t *testing.T) {
 		_, err := io.CopyN(io.Discard, r, 3*fileSize)
 		return err
 	}))
-	data = sluicev1.NewDataClient(g.connect(s2))
+	data = sluicev1.NewDataClient(connectClient(g.t, s2))
 	check(nil, store.Call(ctx, func(c sluicev1.DataClient) error {
 		_, err := c.DeleteDataSet(ctx, &sluicev1.DeleteDataSetRequest{Name: "images", RequestId: "once"})
 		return err

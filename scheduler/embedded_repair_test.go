@@ -36,7 +36,7 @@ func (w *policyWriter) write(s *Server) {
 	added, err := config.Parse("tenant", []byte(text))
 	expect.Equal(t, "the parser's error", err, nil)
 	w.want = append(w.want, added...)
-	w.g.apply(w.admin, sluicev1.NewOperatorClient(w.g.connect(s)), &sluicev1.ApplyPolicyRequest{Document: text})
+	w.g.apply(w.admin, sluicev1.NewOperatorClient(connectClient(w.g.t, s)), &sluicev1.ApplyPolicyRequest{Document: text})
 	var stored config.Snapshot
 	wait.Until(t, "etcd and the log have one revision", func() bool {
 		stored, err = s.store.Load(t.Context())

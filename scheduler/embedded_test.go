@@ -20,7 +20,7 @@ func TestEmbeddedMembersFollowTheServers(t *testing.T) {
 	g.elect(s1)
 	admin := g.asAdmin(s1, "ann")
 	addTenant := func(s *Server, name string) {
-		g.apply(admin, sluicev1.NewOperatorClient(g.connect(s)), &sluicev1.ApplyPolicyRequest{Document: "{kind: Tenant, name: " + name + "}"})
+		g.apply(admin, sluicev1.NewOperatorClient(connectClient(g.t, s)), &sluicev1.ApplyPolicyRequest{Document: "{kind: Tenant, name: " + name + "}"})
 	}
 	allVote := func() bool {
 		members := s1.policy.StoreMembers(t.Context())

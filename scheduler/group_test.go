@@ -29,9 +29,17 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// testGroup runs servers of one cluster in this process.
+// stallLimit is the longest stall of the machine that a testGroup does not notice.
+const stallLimit = 30 * time.Second
+
+// testGroup runs servers of one cluster in this process. Its leader changes only by a handover: when the test calls
+// elect, or stops the leader. A test of elections uses newElectingGroup.
 type testGroup struct {
 	doctor Doctor
+
+	storeTimeout time.Duration // It is for tests in which etcd must time out.
+	electing     bool
+	running      map[string]*Server
 
 	host  string // of raft, for this group alone: no other test takes the port of a stopped server
 	login login.Config
@@ -72,18 +80,28 @@ func newTestGroup(t *testing.T) *testGroup {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	e, err := etcd.Embed(filepath.Join(dir, "etcd"), etcd.EmbedOptions{Volatile: true})
+	e, err := etcd.Embed(filepath.Join(dir, "etcd"), etcd.EmbedOptions{Volatile: true, Wait: 2 * stallLimit})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { e.Close() })
 	n := groups.Add(1)
 	g := &testGroup{t: t, host: fmt.Sprintf("127.77.%d.%d", n/250, 1+n%250), dir: dir, store: e.Endpoint(), stop: map[string]func(){}, raft: map[string]string{}}
+	g.running = map[string]*Server{}
 	t.Cleanup(func() {
+		clear(g.running) // No leader needs a successor now.
 		for _, stop := range g.stop {
 			stop()
 		}
 	})
+	return g
+}
+
+// newElectingGroup returns a group that misses its leader after three seconds. A busy machine can therefore depose
+// that leader at any time, and the test must wait for each result.
+func newElectingGroup(t *testing.T) *testGroup {
+	g := newTestGroup(t)
+	g.electing = true
 	return g
 }
 
@@ -101,16 +119,22 @@ func (g *testGroup) start(id string, join ...string) *Server {
 		// Patient, as entries of 2 MiB take their time where the race detector
 		// looks on.
 		WriteDeadline: time.Minute,
-		Etcd:          etcd.Options{Endpoints: slices.DeleteFunc([]string{g.store}, func(e string) bool { return e == "" }), Timeout: 8 * time.Second},
-		Timers:        raftlog.Timers{Heartbeat: time.Second, Election: time.Second, Lease: time.Second, Commit: 25 * time.Millisecond},
+		Etcd:          etcd.Options{Endpoints: slices.DeleteFunc([]string{g.store}, func(e string) bool { return e == "" }), Timeout: cmp.Or(g.storeTimeout, stallLimit)},
 		Snapshots:     raftlog.Snapshots{Interval: 20 * time.Millisecond, Threshold: 8, Trailing: 2},
 		Fatal: func(err error) {
 			if !mayEnd {
 				g.t.Errorf("server %s: %v", id, err)
 			}
 		}}
+	timeout := 3 * time.Second
+	if !g.electing {
+		timeout = stallLimit
+		conf.minPeerTimeout = stallLimit
+	}
+	conf.Timers = raftlog.TimersFor(timeout)
+	conf.Timers.Lease = timeout
 	var s *Server
-	err := g.again(func() (err error) { // A join may find no server that answers in time, and systemd then starts it again.
+	err := again(func() (err error) { // A join may find no server that answers in time, and systemd then starts it again.
 		s, err = New(conf)
 		return err
 	})
@@ -121,7 +145,12 @@ func (g *testGroup) start(id string, join ...string) *Server {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- s.Run(ctx) }()
+	g.running[id] = s
 	g.stop[id] = func() {
+		delete(g.running, id)
+		if !g.electing {
+			g.handOver(s)
+		}
 		cancel()
 		if err := <-done; err != nil {
 			g.t.Errorf("server %s: %v", id, err)
@@ -134,7 +163,20 @@ func (g *testGroup) start(id string, join ...string) *Server {
 	return s
 }
 
-// elect has a server lead. On a busy machine any of the others may do so by now.
+// handOver gives a leader that is about to stop a successor, if another voter runs.
+func (g *testGroup) handOver(s *Server) {
+	if s.cluster.Stats().State != "leader" {
+		return
+	}
+	for _, member := range s.cluster.Servers() {
+		if successor := g.running[member.ID]; successor != nil && member.Voter {
+			g.elect(successor, s)
+			return
+		}
+	}
+}
+
+// elect has a server lead in place of any of the others.
 func (g *testGroup) elect(s *Server, others ...*Server) {
 	g.t.Helper()
 	wait.Until(g.t, s.conf.ID+" leads", func() bool {
@@ -147,9 +189,8 @@ func (g *testGroup) elect(s *Server, others ...*Server) {
 	})
 }
 
-// again repeats what a leader that was deposed, as on a busy machine, left undone.
-// It must be harmless to do twice.
-func (g *testGroup) again(f func() error) error {
+// again repeats a call that met a handover, or an election of Raft or etcd. It must be harmless to do twice.
+func again(f func() error) error {
 	err := f()
 	for end := time.Now().Add(90 * time.Second); workload.KindOf(err) == workload.Unavailable && time.Now().Before(end); err = f() {
 		time.Sleep(10 * time.Millisecond)
@@ -157,19 +198,19 @@ func (g *testGroup) again(f func() error) error {
 	return err
 }
 
-// connect returns a connection that repeats a call while no server leads, as Sluice's own client does.
-func (g *testGroup) connect(s *Server) *grpc.ClientConn {
+// connectClient returns a connection that repeats a call while no server leads, as Sluice's own client does.
+func connectClient(t *testing.T, s *Server) *grpc.ClientConn {
 	retry := func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
-		return g.again(func() error { return wire.FromStatus(invoke(ctx, method, req, reply, conn, options...)) })
+		return again(func() error { return wire.FromStatus(invoke(ctx, method, req, reply, conn, options...)) })
 	}
-	return connect(g.t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust())), grpc.WithUnaryInterceptor(retry))
+	return connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust())), grpc.WithUnaryInterceptor(retry))
 }
 
 // asAdmin returns a context with the token of a new admin.
 func (g *testGroup) asAdmin(s *Server, name string) context.Context {
 	g.t.Helper()
 	var token string
-	err := g.again(func() (err error) {
+	err := again(func() (err error) {
 		token, err = s.IssueToken(g.t.Context(), "person", name, []string{"admin"}, 0, "test")
 		return err
 	})

@@ -58,7 +58,7 @@ func TestEveryServerIsAskedForAFeedsFile(t *testing.T) {
 	s2 := g.start("s2", s1.GRPCAddr())
 	wait.Until(t, "s2 is announced", s2.announced)
 	file, admin := filepath.Join(g.dir, "prices.csv"), g.asAdmin(s1, "ann")
-	operator, applied := sluicev1.NewOperatorClient(g.connect(s1)), 0
+	operator, applied := sluicev1.NewOperatorClient(connectClient(g.t, s1)), 0
 	wait.Until(t, "the answer names both servers", func() (bool, string) { // A busy server may answer too late.
 		applied++
 		feed := fmt.Sprintf("{kind: Feed, name: power-%d, unit: USD/MWh, sources: [{file: %s}]}", applied, file)

@@ -29,7 +29,7 @@ func TestJoinerBySnapshotHasWholeHistory(t *testing.T) {
 	grow := func(s *Server, n int) {
 		t.Helper()
 		for i := range n {
-			if err := g.again(func() error {
+			if err := again(func() error {
 				_, err := s.IssueToken(ctx, "person", fmt.Sprintf("p%d", i), []string{"viewer"}, 0, "test")
 				return err
 			}); err != nil {
@@ -49,7 +49,7 @@ func TestJoinerBySnapshotHasWholeHistory(t *testing.T) {
 	for i := range 9 {
 		spec := workload.Spec{Name: "bulk", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"true"}}}
 		request := state.NewRequestID(part.Wall(), fmt.Sprint(i))
-		err := g.again(func() error {
+		err := again(func() error {
 			_, _, err := s1.Propose(ctx, state.Command{Actor: "test", Request: request, Submit: &state.JobSubmitted{Spec: spec, YAML: bulk}})
 			return err
 		})

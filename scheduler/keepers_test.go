@@ -49,7 +49,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 		return err == nil
 	}
 	keep := func(by *Server, servers ...string) error {
-		return g.again(func() error {
+		return again(func() error {
 			_, err := by.authority.SetKeepers(ctx, &sluicev1.KeepAuthorityRequest{Servers: servers})
 			return err
 		})
@@ -80,7 +80,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 			t.Errorf("server %s: key on disk %v, %v", s.conf.ID, onDisk(s), err)
 		}
 		before := s.keys.Credential().Leaf()
-		if err := g.again(func() error { return s.authority.Renew(ctx, time.Now()) }); err != nil || before.Equal(s.keys.Credential().Leaf()) || !s.keys.Credential().CoversHosts([]string{"127.0.0.1"}) {
+		if err := again(func() error { return s.authority.Renew(ctx, time.Now()) }); err != nil || before.Equal(s.keys.Credential().Leaf()) || !s.keys.Credential().CoversHosts([]string{"127.0.0.1"}) {
 			t.Errorf("server %s does not renew its certificate: %v", s.conf.ID, err)
 		}
 	}
@@ -97,7 +97,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		return g.again(func() error {
+		return again(func() error {
 			resp, err := sluicev1.NewAgentServiceClient(connect(t, through, credentials.NewTLS(identity.AgentTLS(cred)))).Enroll(ctx, r)
 			if err = wire.FromStatus(err); err == nil {
 				err = cred.Renew(req, resp.Certificate)
@@ -144,7 +144,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	first, all := s1.keys.Trust().CA(), []*Server{s1, s2, s3}
 	replace := func(step, force bool) {
 		t.Helper()
-		if err := g.again(func() error {
+		if err := again(func() error {
 			_, err := s2.authority.Replace(ctx, &sluicev1.ReplaceAuthorityRequest{Switch: step, Force: force})
 			return err
 		}); err != nil {
@@ -184,7 +184,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	if err := s1.keys.Credential().Renew(req, old); err != nil {
 		t.Fatal(err)
 	}
-	if err := g.again(func() error { return s1.authority.Renew(ctx, time.Now()) }); err != nil || s1.keys.Credential().Expired(time.Now()) {
+	if err := again(func() error { return s1.authority.Renew(ctx, time.Now()) }); err != nil || s1.keys.Credential().Expired(time.Now()) {
 		t.Errorf("it does not come back: %v", err)
 	}
 	if err := keep(s2); err != nil {

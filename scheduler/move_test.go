@@ -15,7 +15,7 @@ import (
 // Every server starts at another address. Two of them are told where the third is.
 func TestAllServersMove(t *testing.T) {
 	t.Parallel()
-	g := newTestGroup(t)
+	g := newElectingGroup(t)
 	g.three()
 	for _, id := range []string{"s1", "s2", "s3"} {
 		g.stop[id]()

@@ -16,7 +16,7 @@ func TestAnOutageEntersTheLogBeforeAnyCommand(t *testing.T) {
 	register := func(s *Server) {
 		t.Helper()
 		node := &state.NodeRegistered{Node: "n1", Site: "north", Devices: []workload.Device{{ID: "n1/0", Kind: workload.GPU}}}
-		err := g.again(func() error {
+		err := again(func() error {
 			_, _, err := s.cluster.Propose(t.Context(), state.Command{Actor: "node/n1", Node: node})
 			return err
 		})

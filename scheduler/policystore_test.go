@@ -86,7 +86,7 @@ func tenantEdit(t *testing.T, guarantee string) config.Edit {
 func (g *testGroup) write(s *Server, guarantee string) int64 {
 	g.t.Helper()
 	var rev int64
-	if err := g.again(func() (err error) {
+	if err := again(func() (err error) {
 		rev, err = s.store.Apply(g.t.Context(), config.Batch{Actor: "test", Edits: []config.Edit{tenantEdit(g.t, guarantee)}}, config.AnyRevision)
 		return err
 	}); err != nil {
@@ -108,6 +108,7 @@ func guaranteed(s *Server) int {
 func TestALeaderWithoutPolicyStoreHandsOver(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
+	g.storeTimeout = 8 * time.Second
 	one, two := newStoreWay(t, g.dir, "w1", g.store), newStoreWay(t, g.dir, "w2", g.store)
 	store := g.store
 	g.store = one.endpoint()

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -20,6 +21,7 @@ import (
 // A call that lasts through a change of leader is proven alike by both servers, by one that joins
 // later, and by one that starts again without its record.
 func TestAProofOutlastsItsServers(t *testing.T) {
+	testenv.LongOnly(t, "waits for whole minutes of the record")
 	t.Parallel()
 	g := newTestGroup(t)
 	s1 := g.start("s1")
@@ -30,7 +32,7 @@ func TestAProofOutlastsItsServers(t *testing.T) {
 	})
 	ctx := g.asAdmin(s1, "ann")
 	of := func(s *Server) sluicev1.OperatorClient {
-		return sluicev1.NewOperatorClient(g.connect(s))
+		return sluicev1.NewOperatorClient(connectClient(g.t, s))
 	}
 	op := of(s1)
 	measures := func(s *Server) {
@@ -41,7 +43,7 @@ func TestAProofOutlastsItsServers(t *testing.T) {
 		})
 	}
 	g.apply(ctx, op, &sluicev1.ApplyPolicyRequest{Document: "{kind: Site, name: north, zone: UTC, power: {cap: 1MW}}"})
-	if err := g.again(func() error {
+	if err := again(func() error {
 		_, _, err := s1.cluster.Propose(t.Context(), state.Command{Node: &state.NodeRegistered{Node: "n1", Site: "north", Devices: []workload.Device{{ID: "n1/0", Kind: workload.GPU, Model: "RTX 3080"}}}})
 		return err
 	}); err != nil {

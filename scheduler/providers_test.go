@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -18,7 +17,7 @@ func TestProvidersThatPeopleHave(t *testing.T) {
 	t.Parallel()
 	p := startProvider(t)
 	s, admin := loginServer(t, p)
-	op := sluicev1.NewOperatorClient(connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust()))))
+	op := sluicev1.NewOperatorClient(connectClient(t, s))
 	asAdmin := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+admin)
 	if _, err := op.ApplyPolicy(asAdmin, &sluicev1.ApplyPolicyRequest{Document: "kind: RoleBinding\nname: devs\nrole: submitter\nsubjects: [bob@EXAMPLE.org]\n"}); err != nil {
 		t.Fatal(err)

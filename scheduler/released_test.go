@@ -87,7 +87,7 @@ func releasedDataOpens(t *testing.T, release released.Release) {
 	if was := s.machine.View().Agreed(); was != release.Commands {
 		t.Errorf("it uses commands of version %d before anybody has raised them from %d", was, release.Commands)
 	}
-	if err := g.again(func() error {
+	if err := again(func() error {
 		_, err := s.raiseCommands(t.Context(), &sluicev1.RaiseCommandsRequest{WithoutBackup: true})
 		return err
 	}); err != nil {

@@ -37,7 +37,7 @@ func (g *testGroup) three() (s1, s2, s3 *Server) {
 func (g *testGroup) person(s *Server, name, role string) string {
 	g.t.Helper()
 	var token string
-	if err := g.again(func() (err error) {
+	if err := again(func() (err error) {
 		token, err = s.IssueToken(g.t.Context(), "person", name, []string{role}, 0, "test")
 		return err
 	}); err != nil {

@@ -6,11 +6,9 @@ import (
 	"syscall"
 	"testing"
 
-	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
@@ -36,7 +34,7 @@ func TestRestoredClusterStaysFrozen(t *testing.T) {
 	ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+token)
 	apply := func(s *Server, req *sluicev1.ApplyPolicyRequest) {
 		t.Helper()
-		op := sluicev1.NewOperatorClient(connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust()))))
+		op := sluicev1.NewOperatorClient(connectClient(t, s))
 		if _, err := op.ApplyPolicy(ctx, req); err != nil {
 			t.Fatal(err)
 		}

@@ -120,7 +120,7 @@ func TestRevokedTokenIsRefusedEverywhere(t *testing.T) {
 		t.Logf("server %s refuses after %d ms", s.conf.ID, time.Since(began).Milliseconds())
 		g.ended("the stream from "+s.conf.ID, began, ends[i])
 	}
-	if err := g.again(func() error { return revoke("ann") }); workload.KindOf(err) != workload.Conflict {
+	if err := again(func() error { return revoke("ann") }); workload.KindOf(err) != workload.Conflict {
 		t.Errorf("the last admin: %v", err)
 	}
 }

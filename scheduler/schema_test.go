@@ -55,7 +55,7 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	raiseHeard := func() (err error) {
 		backedUp := s1.described().Backups.NewestMs != 0
 		wait.Until(g.t, "s1 answers", func() bool {
-			if err = g.again(func() error { return raise(false) }); err == nil {
+			if err = again(func() error { return raise(false) }); err == nil {
 				return true
 			}
 			unheard := strings.Contains(err.Error(), "does not answer") || backedUp && strings.Contains(err.Error(), "no backup")
@@ -75,7 +75,7 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 		t.Errorf("raised without a backup: %v", err)
 	}
 	s1.record.NoteBackup(s2.machine.View().Index) // another than the leader may have taken it
-	if err := g.again(func() error { _, err := s2.IssueToken(ctx, "person", "ann", []string{"viewer"}, 0, "bob"); return err }); workload.KindOf(err) != workload.Unavailable && err != nil {
+	if err := again(func() error { _, err := s2.IssueToken(ctx, "person", "ann", []string{"viewer"}, 0, "bob"); return err }); workload.KindOf(err) != workload.Unavailable && err != nil {
 		t.Fatal(err)
 	}
 	if err := raiseHeard(); workload.KindOf(err) != workload.Conflict || !strings.Contains(err.Error(), "older than the last change") {
@@ -88,7 +88,7 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	wait.Until(g.t, "the version rises on both", func() bool {
 		return s1.machine.View().Agreed() == state.SchemaVersion && s2.machine.View().Agreed() == state.SchemaVersion
 	})
-	if err := g.again(func() error { _, _, err := s1.Propose(ctx, remove); return err }); workload.KindOf(err) != workload.NotFound {
+	if err := again(func() error { _, _, err := s1.Propose(ctx, remove); return err }); workload.KindOf(err) != workload.NotFound {
 		t.Errorf("after the upgrade: %v", err)
 	}
 

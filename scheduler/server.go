@@ -109,6 +109,8 @@ type Config struct {
 	Log     *slog.Logger
 
 	reads int32 // a test makes a server that reads older commands only
+
+	minPeerTimeout time.Duration // A test's servers wait at least this long for one another.
 }
 
 // Doctor examines a cluster through the services of one of its servers.
@@ -329,6 +331,7 @@ func (s *Server) openLog(port *cluster.EtcdPort) (err error) {
 	s.cluster, err = cluster.New(s.env, cluster.Config{
 		Machine: s.machine, Credential: s.keys.Credential(), Listener: listener, Advertise: listeners.Advertised(listener, conf.Advertise),
 		Bootstrap: conf.Bootstrap, Join: conf.Join, Etcd: port, Timers: conf.Timers, WriteDeadline: conf.WriteDeadline, Snapshots: conf.Snapshots, Fatal: conf.Fatal, Reads: conf.reads,
+		MinPeerTimeout: conf.minPeerTimeout,
 	})
 	if err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 // missed it yet.
 func TestAgentsAreNotSentToALeaderThatIsGone(t *testing.T) {
 	t.Parallel()
-	g := newTestGroup(t)
+	g := newElectingGroup(t)
 	ctx := t.Context()
 	s1 := g.start("s1")
 	wait.Until(g.t, "s1 leads", s1.leads)
@@ -19,7 +19,11 @@ func TestAgentsAreNotSentToALeaderThatIsGone(t *testing.T) {
 	s3 := g.start("s3", s1.GRPCAddr())
 	wait.Until(g.t, "all are announced", func() bool { return s2.announced() && s3.announced() })
 	old := s1.GRPCAddr()
-	wait.Until(g.t, "s2 sends agents to s1", func() bool { elsewhere, _ := s2.cluster.FindLeader(ctx); return elsewhere == old })
+	wait.Until(g.t, "s2 sends agents to s1", func() bool {
+		g.elect(s1, s2, s3)
+		elsewhere, _ := s2.cluster.FindLeader(ctx)
+		return elsewhere == old
+	})
 
 	if err := s1.cluster.Close(); err != nil {
 		t.Fatal(err)

@@ -38,7 +38,7 @@ func TestANewServerShowsWhatTheOthersSaw(t *testing.T) {
 	seen.Span = uptime.Span{From: friday.Add(24 * time.Hour), Until: friday.Add(24*time.Hour) + 1}
 	seen.Incidents[0].Span = seen.Span
 	expect.NoError(t, store.Add(t.Context(), seen))
-	op := sluicev1.NewOperatorClient(g.connect(second))
+	op := sluicev1.NewOperatorClient(connectClient(g.t, second))
 	req := &sluicev1.PastRequest{FromMs: int64(seen.From), UntilMs: int64(seen.Until)}
 	wait.Until(t, "s2 shows the point, the cause and the incident", func() bool {
 		trend, _ := op.GetPlaceTrend(ctx, req)

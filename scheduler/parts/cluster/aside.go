@@ -57,7 +57,7 @@ func (s *Service) UpToDate() bool {
 // reachLeadersIndex waits until this server has applied all that the leader has applied now. It
 // reports false if no leader answers, or if this server takes no entries.
 func (s *Service) reachLeadersIndex(ctx context.Context) bool {
-	ask, cancel := context.WithTimeout(ctx, describeWait)
+	ask, cancel := s.withPeerTimeout(ctx, describeWait)
 	d := s.AskLeader(ask, &sluicev1.DescribeRequest{})
 	cancel()
 	return d.GetState() == "leader" && s.replica.WaitApplied(ctx, d.GetApplied()) == nil

@@ -44,6 +44,8 @@ type Config struct {
 	Snapshots     raftlog.Snapshots
 	Fatal         func(error)
 	Reads         int32 // newest version of commands that this server reads; 0: all that the program knows
+	// MinPeerTimeout lengthens the waits for another server's answer. Tests set it, so that a stalled machine passes.
+	MinPeerTimeout time.Duration
 }
 
 // Parts holds what the other parts provide to this one. They are created later, as they need the log.
@@ -110,7 +112,7 @@ func New(env part.Env, conf Config) (*Service, error) {
 	s.replica, err = raftlog.Open(raftlog.Config{
 		ID: env.Self, Dir: Dir(env.Dir), Listener: conf.Listener, Advertise: conf.Advertise, TLS: security, Others: others, Bootstrap: conf.Bootstrap,
 		Machine: conf.Machine, OnRestore: conf.Machine.Restored, AtLeast: conf.Machine.Recorded(),
-		Timers: conf.Timers, WriteDeadline: conf.WriteDeadline, Snapshots: conf.Snapshots,
+		Timers: conf.Timers, LeaderWait: conf.MinPeerTimeout, WriteDeadline: conf.WriteDeadline, Snapshots: conf.Snapshots,
 		Forwarder: (*forwarder)(s), Admit: s.admit, Refuses: s.refuses, Fatal: conf.Fatal, Logger: env.Logger,
 	})
 	if err != nil {

@@ -158,7 +158,7 @@ func (s *Service) greet(ctx context.Context, addrs []string) (named []string) {
 	var all sync.WaitGroup
 	for i, addr := range addrs {
 		all.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, describeWait)
+			ctx, cancel := s.withPeerTimeout(ctx, describeWait)
 			defer cancel()
 			if peer, ok := s.Reach(ctx, addr); ok {
 				answers[i], _ = peer.Greet(ctx, own) // nil: it is away, or of an older program

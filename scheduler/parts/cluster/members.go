@@ -172,7 +172,7 @@ func (s *Service) Group(ctx context.Context) part.Group {
 		g.Clocks = s.wall.wrongNodes()
 	}
 	faults := make([][]*sluicev1.Finding, len(st.Servers))
-	ctx, cancel := context.WithTimeout(ctx, groupWait)
+	ctx, cancel := s.withPeerTimeout(ctx, groupWait)
 	defer cancel()
 	var all workers.Group
 	for i, m := range st.Servers {

@@ -101,6 +101,10 @@ func diskSpace(dir string) (free, size int64) {
 // describeWait bounds the question to one other server.
 const describeWait = time.Second
 
+func (s *Service) withPeerTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, max(timeout, s.conf.MinPeerTimeout))
+}
+
 // Ask returns a server's description, or nil if it does not answer.
 func (s *Service) Ask(ctx context.Context, m raftlog.Server) *sluicev1.DescribeResponse {
 	d, _, _ := s.describeTimed(ctx, m)
@@ -134,7 +138,7 @@ func (s *Service) describeTimed(ctx context.Context, m raftlog.Server, files ...
 	if err != nil {
 		return nil, 0, 0
 	}
-	ctx, cancel := context.WithTimeout(ctx, describeWait)
+	ctx, cancel := s.withPeerTimeout(ctx, describeWait)
 	defer cancel()
 	// A call fails at once while a broken connection waits for its next try, even if the server is back.
 	connected(ctx, conn)

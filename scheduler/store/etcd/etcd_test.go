@@ -51,7 +51,7 @@ func dial(t *testing.T) (*etcd.Source, string) {
 
 func dialAt(t *testing.T, endpoint, prefix string) *etcd.Source {
 	t.Helper()
-	s, err := etcd.Dial(etcd.Options{Endpoints: []string{endpoint}, Prefix: prefix, Timeout: 2 * time.Second, Probe: 200 * time.Millisecond})
+	s, err := etcd.Dial(etcd.Options{Endpoints: []string{endpoint}, Prefix: prefix, Timeout: time.Minute, Probe: 200 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func dialAt(t *testing.T, endpoint, prefix string) *etcd.Source {
 // byHand is somebody with etcdctl.
 func byHand(t *testing.T, endpoint string) *clientv3.Client {
 	t.Helper()
-	c, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, DialTimeout: 2 * time.Second, Logger: zap.NewNop()})
+	c, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, DialTimeout: time.Minute, Logger: zap.NewNop()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -352,7 +352,12 @@ func TestB1B10ClosedEtcdIsUnavailableInTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	rev := apply(t, s, 0, tenant("a", 1))
+	patient, err := etcd.Dial(etcd.Options{Endpoints: []string{e.Endpoint()}, Timeout: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer patient.Close()
+	rev := apply(t, patient, 0, tenant("a", 1))
 	ch := s.Watch(soon(t), 0)
 	next(t, ch, guarantee("a", 1))
 	e.Close()

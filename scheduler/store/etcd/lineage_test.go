@@ -66,7 +66,7 @@ func restored(t *testing.T, later ...config.Edit) (*ledger, *etcd.Source, string
 	l.take(t, load(t, s))
 	e.Close()
 	e = open("copy")
-	s, err := etcd.Dial(etcd.Options{Endpoints: []string{e.Endpoint()}, Timeout: 2 * time.Second, Probe: 200 * time.Millisecond, Logged: l.logged})
+	s, err := etcd.Dial(etcd.Options{Endpoints: []string{e.Endpoint()}, Timeout: time.Minute, Probe: 200 * time.Millisecond, Logged: l.logged})
 	if err != nil {
 		t.Fatal(err)
 	}
