@@ -106,6 +106,8 @@ type Config struct {
 	VacateLimit time.Duration
 	// YieldLinger is how long a GPU stays free after the last foreign process.
 	YieldLinger time.Duration
+	// DriverTimeout limits each call to a driver. The default is device.DefaultLimit.
+	DriverTimeout time.Duration
 
 	// Boottime is CLOCK_BOOTTIME, Now the real clock, Jitter a random number in
 	// [0, n); tests replace them.
@@ -279,7 +281,7 @@ func (a *Agent) open() error {
 	a.openBenchmarks()
 	a.openRestorers()
 	a.openNodePower()
-	a.devices = device.NewSet(a.config.Node, a.config.Drivers, rec.Slots, 0)
+	a.devices = device.NewSet(a.config.Node, a.config.Drivers, rec.Slots, a.config.DriverTimeout)
 	a.devices.Divide(a.gpuDivision())
 	a.tuning = openTuning(a.config.DataDir, a.devices, a.config.Log)
 	var plan *workload.NodePlan

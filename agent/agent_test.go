@@ -97,9 +97,10 @@ var surveyed = sync.OnceValue(func() *shim.Available {
 
 func config(dir string, servers ...string) Config {
 	return Config{Node: "n1", Cluster: "c1", Site: "s1", VerifyPlan: verifyPlan, DataDir: dir, Servers: servers, Plaintext: true, SelfPath: os.Args[0], Available: surveyed(),
-		Silence:     time.Minute, // a busy machine must not end the session: a plan on its way would be lost
-		YieldLinger: 200 * time.Millisecond,
-		Heartbeat:   50 * time.Millisecond, SampleEvery: 50 * time.Millisecond, ReportEvery: 300 * time.Millisecond, PollMiners: 50 * time.Millisecond,
+		Silence:       time.Minute, // a busy machine must not end the session: a plan on its way would be lost
+		DriverTimeout: time.Minute,
+		YieldLinger:   200 * time.Millisecond,
+		Heartbeat:     50 * time.Millisecond, SampleEvery: 50 * time.Millisecond, ReportEvery: 300 * time.Millisecond, PollMiners: 50 * time.Millisecond,
 		Drivers: []device.Driver{sim.New(sim.Config{Name: "n1", Models: []sim.Model{{Name: "RTX 3080", Kind: workload.GPU, Memory: 10 << 30, Idle: 22, Count: 4}}})}}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -32,13 +33,11 @@ var (
 // payout check as they are, against emulated miners on a network in memory. A script stands for the
 // leader, and goroutines for the pilot.
 func TestHallCampaign(t *testing.T) {
+	testenv.LongOnly(t, "plays hours of a hall")
 	t.Parallel()
 	size := hallSize{miners: 40, hours: 2, ramp: 40_000, churn: 10, poll: 20 * time.Second, act: 20 * time.Minute}
-	switch {
-	case *hallDay: // machines are read each 3 min instead of each 30 s, for the processor's sake
+	if *hallDay { // machines are read each 3 min instead of each 30 s, for the processor's sake
 		size = hallSize{miners: 1000, hours: 24, ramp: 600_000, churn: 1, poll: 3 * time.Minute, act: 2 * time.Hour}
-	case testing.Short():
-		size.miners, size.hours, size.ramp, size.churn, size.act = 20, 1, 30_000, 30, 15*time.Minute
 	}
 	synctest.Test(t, func(t *testing.T) { newHall(t, size).play() })
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -48,7 +49,7 @@ func TestAMinersLogOutlastsItsRunWithoutSecrets(t *testing.T) {
 
 func TestNoOffsetOrFileBoundaryUnmasksASecret(t *testing.T) {
 	const log, want = "login hunter2 ok, hunt hunter2hunter2\nhunte", "login ******* ok, hunt **************\n"
-	for cut := 1; cut < len(log); cut++ {
+	for cut := 1; cut < len(log); cut += testenv.Size(7, 1) {
 		dir := t.TempDir()
 		for at, text := range map[int]string{0: log[:cut], cut: log[cut:], 1000: "after a gap"} {
 			os.WriteFile(filepath.Join(dir, fmt.Sprint("log.", at)), []byte(text), 0o600)

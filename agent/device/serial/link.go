@@ -180,9 +180,8 @@ func (l *link) speak(m *bm.Model, rolling bool) {
 // listen reads raw bytes until the line has been quiet for a while, or for
 // limit when nothing comes.
 func (l *link) listen(ctx context.Context, limit, quiet time.Duration) []byte {
-	deadline := time.Now().Add(limit)
 	seen := 0
-	for time.Now().Before(deadline) && ctx.Err() == nil {
+	for left := limit; left > 0 && ctx.Err() == nil; left -= quiet {
 		time.Sleep(quiet)
 		l.mu.Lock()
 		n := len(l.raw)
@@ -228,17 +227,23 @@ func (l *link) ask(ctx context.Context, chip int, reg byte, want int, first, qui
 		return nil, err
 	}
 	var out []bm.Register
-	t := time.NewTimer(first)
-	defer t.Stop()
+	// Silence counts in ticks, so that a stall of this process does not pass for missing chips.
+	const step = 10 * time.Millisecond
+	tick := time.NewTicker(step)
+	defer tick.Stop()
+	left := first
 	for want <= 0 || len(out) < want {
 		select {
 		case r := <-l.regs:
 			if r.Reg == reg && (chip == bm.All || int(r.Chip) == chip) {
 				out = append(out, r)
-				t.Reset(quiet)
+				left = quiet
 			}
-		case <-t.C:
-			return out, nil
+		case <-tick.C:
+			left -= step
+			if left <= 0 {
+				return out, nil
+			}
 		case <-l.done:
 			return out, l.failure()
 		case <-ctx.Done():

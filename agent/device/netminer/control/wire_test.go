@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -191,10 +192,13 @@ func TestADarkAddressIsAskedOnce(t *testing.T) {
 		defer c.Close()
 	}
 	m := control.NewMiner("127.0.0.1", control.Ports{RPC: port, Web: port}, control.Identity{Family: parse.Vnish}, control.Login{})
-	began := time.Now()
-	_, err = m.Read(t.Context())
-	if took := time.Since(began); workload.KindOf(err) != workload.Unavailable || took > 3500*time.Millisecond {
-		t.Errorf("after %v: %v", took, err)
+	var dials atomic.Int32
+	_, err = m.Read(control.WithDialer(t.Context(), func(ctx context.Context, network, address string) (net.Conn, error) {
+		dials.Add(1)
+		return (&net.Dialer{Timeout: 100 * time.Millisecond}).DialContext(ctx, network, address)
+	}))
+	if workload.KindOf(err) != workload.Unavailable || dials.Load() != 1 {
+		t.Errorf("got %v after %d connections, want Unavailable after one", err, dials.Load())
 	}
 }
 

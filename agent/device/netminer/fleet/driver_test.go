@@ -34,7 +34,17 @@ func startFleet(t *testing.T, m emulate.Miner, faults emulate.Faults, change fun
 	}
 	f := fleet.Start(config)
 	t.Cleanup(f.Close)
+	awaitScan(t, f)
 	return f
+}
+
+// awaitScan waits for the first scan, which Discover does for two seconds only.
+func awaitScan(t *testing.T, f *fleet.Fleet) {
+	t.Helper()
+	wait.Until(t, "the first scan ends", func() error {
+		_, err := f.Drivers()[0].Discover(t.Context())
+		return err
+	})
 }
 
 func model(t *testing.T, family parse.Family) *emulate.Model {

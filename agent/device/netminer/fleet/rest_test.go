@@ -148,6 +148,7 @@ func alone(t *testing.T, asleep bool) (s *emulate.Server, d device.Driver, uuid 
 	f := fleet.Start(fleet.Config{Targets: []netip.Addr{netip.MustParseAddr("127.0.0.1")}, Ports: s.Ports, Logins: logins, PollEvery: 200 * time.Millisecond,
 		Now: func() time.Time { return time.Now().Add(time.Duration(skipped.Load())) }})
 	t.Cleanup(f.Close)
+	awaitScan(t, f)
 	d = f.Drivers()[0]
 	list, err := d.Discover(t.Context())
 	if err != nil || len(list) != 1 {
