@@ -44,9 +44,9 @@ func addCompletions(a *command.App, cmd *cobra.Command) {
 
 // complete returns the words of a vocabulary that begin with what was typed, and were not given before.
 func complete(a *command.App, cmd *cobra.Command, v vocabulary, given []string, typed string) ([]string, cobra.ShellCompDirective) {
-	ctx, cancel := context.WithTimeout(cmd.Root().Context(), completionTimeout)
+	cluster := newLookup(a, cmd, completionTimeout)
+	ctx, cancel := context.WithTimeout(cmd.Root().Context(), cluster.timeout)
 	defer cancel()
-	cluster := &lookup{app: a, cmd: cmd, timeout: completionTimeout}
 	defer cluster.close()
 	var words []string
 	directive := cobra.ShellCompDirectiveNoFileComp
@@ -71,6 +71,14 @@ type lookup struct {
 	cmd     *cobra.Command
 	timeout time.Duration
 	client  *client.Client
+}
+
+// newLookup returns a lookup with a short timeout, unless the command line has its own --timeout.
+func newLookup(a *command.App, cmd *cobra.Command, timeout time.Duration) *lookup {
+	if cmd.Flags().Changed("timeout") {
+		timeout = a.Remote.Timeout
+	}
+	return &lookup{app: a, cmd: cmd, timeout: timeout}
 }
 
 func (l *lookup) connect() (c *client.Client, err error) {

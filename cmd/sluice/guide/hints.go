@@ -108,9 +108,9 @@ func withHint(ctx context.Context, a *command.App, cmd *cobra.Command, err error
 	if !ours || (e.Kind != workload.NotFound && e.Kind != workload.Invalid) {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, hintTimeout)
+	cluster := newLookup(a, cmd, hintTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cluster.timeout)
 	defer cancel()
-	cluster := &lookup{app: a, cmd: cmd, timeout: hintTimeout}
 	defer cluster.close()
 	for _, w := range givenWords(cmd, args) {
 		hint := ""
