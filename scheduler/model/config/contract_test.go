@@ -3,9 +3,6 @@ package config
 import (
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/sluice-project/sluice/workload"
 )
 
 const contracts = `kind: Site
@@ -41,11 +38,6 @@ func contractSet(t *testing.T, text string) *Set {
 	return NewSet(docs...)
 }
 
-func berlin(text string) workload.Instant {
-	at, _ := time.ParseInLocation("2006-01-02 15:04", text, Zone("Europe/Berlin"))
-	return workload.InstantOf(at)
-}
-
 func TestWrongContractsAreRefused(t *testing.T) {
 	for _, c := range [][3]string{
 		{"{price: 0.09 USD/kWh}", "{price: 0.09 USD/kWh, months: jan-nov}", "without a price"},
@@ -68,10 +60,3 @@ func TestWrongContractsAreRefused(t *testing.T) {
 		}
 	}
 }
-
-// The tests of package config_test, which may price tariffs, share these.
-var (
-	Contracts   = contracts
-	ContractSet = contractSet
-	Berlin      = berlin
-)
