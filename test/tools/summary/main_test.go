@@ -33,4 +33,24 @@ no event`
 	if want := []string{"a TestRoot\tneeds root\n"}; !slices.Equal(s.skipped, want) {
 		t.Errorf("got the skips %q, want %q", s.skipped, want)
 	}
+	out.Reset()
+	s.printVerdict()
+	want := "\nThe failures' output again:\ngot 1, want 2\ntimed out\nundefined: x\n\n" +
+		"FAILED b TestBad\nFAILED c \nFAILED d \n1 tests passed, 3 failed.\n"
+	if out.String() != want {
+		t.Errorf("got the verdict %q, want %q", &out, want)
+	}
+}
+
+func TestTheVerdictRepeatsBothEndsOfALongOutput(t *testing.T) {
+	var out strings.Builder
+	s := &summary{out: &out, failed: []string{"a TestLong"}}
+	s.report(slices.Concat([]string{"panic\n"}, slices.Repeat([]string{"log\n"}, 998), []string{"got 1\n"}))
+	out.Reset()
+	s.printVerdict()
+	for _, want := range []string{"panic\n", "940 more lines", "got 1\n"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("got %q, want %q in it", &out, want)
+		}
+	}
 }
