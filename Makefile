@@ -91,7 +91,7 @@ lint: $(BIN)/staticcheck $(BIN)/actionlint $(WEB)/node_modules/.package-lock.jso
 	@$(PRIVATE) $(BIN)/staticcheck -tags real ./...
 	@$(ESLINT)/node_modules/.bin/eslint --config $(ESLINT)/eslint.config.js .
 	@$(BIN)/actionlint .github/workflows/*.yaml
-	@shellcheck .ci/{run,as-user,skips} test/tools/{build,deps,faults,fuzz,help,test} test/released/tables deploy/packages/{check,machine.sh}
+	@shellcheck .ci/{run,as-user,skips} test/tools/{build,deps,faults,fuzz,help,stall,test} test/released/tables deploy/packages/{check,machine.sh}
 
 # Not part of .ci/run: it needs the network, and a new advisory would fail an unchanged commit.
 ## vulncheck: look for known vulnerabilities in the Go code that Sluice calls (asks vuln.go.dev; ARGS="-db URL" for a mirror)
@@ -105,6 +105,7 @@ TESTS = $(PRIVATE) set -o pipefail && mkdir -p .tmp && test/tools/test $(1) $(TE
   tee .tmp/$@.json | $(GO) run ./test/tools/summary .tmp/$@.skips "$(2)"
 ## test: the short tests and one run of the whole program (needs Go alone)
 test:
+	@echo "The short tests take about 5 minutes on two cores after make build, and 10 without it. Later runs are quicker."
 	@$(call TESTS,short,most end-to-end tests and the long forms (make test-all) and real programs (make test-real))
 
 ## test-all: every Go test in full, concurrent packages under the race detector, with upgrades and the reinstallation
@@ -181,6 +182,10 @@ soak: deps
 ## soak-light: run a job every 3 s on a tenth of a core (FOR=60m), and see that the server's memory stays level
 soak-light: deps
 	@$(PRIVATE) TMPDIR=/tmp $(GO) test ./test/e2e -run 'TestSoakLight$$' -v -timeout 0 -args -soak $(or $(FOR),60m)
+
+## stalls: the short tests, frozen again and again for STALL=1.5 seconds, to find those that need a quick machine
+stalls:
+	@$(MAKE) --no-print-directory test TESTFLAGS="-count=1 -exec $(CURDIR)/test/tools/stall"
 
 ## properties: the property tests with new random cases, CHECKS=1000 each; make test draws the same ones every time
 properties:

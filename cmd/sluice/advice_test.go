@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/scheduler/store/books/payouts"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -77,7 +79,8 @@ func TestAdviceNamesTheCommandsFlags(t *testing.T) {
 		return advice
 	}
 	fleet := write("fleet.csv", "model,count,hashrate,power\nOwn make,1,100TH/s,3kW\n")
-	for name, text := range ambiguousTables {
+	for _, name := range testenv.Sample(slices.Sorted(maps.Keys(ambiguousTables)), 1) {
+		text := ambiguousTables[name]
 		file := write(name, text)
 		for _, args := range [][]string{
 			{"feed", "check", file},

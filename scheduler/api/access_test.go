@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -188,7 +189,7 @@ func TestWhoMayWhatWithAJob(t *testing.T) {
 		if r.method == "Watch" { // never ends, and tells three numbers
 			continue
 		}
-		for _, name := range slices.Sorted(maps.Keys(people)) {
+		for _, name := range testenv.Sample(slices.Sorted(maps.Keys(people)), 3) {
 			check(r, name)
 		}
 	}

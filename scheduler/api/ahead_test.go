@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -72,7 +73,7 @@ var noonCost = 2*forgone(0.05) + 3*forgone(0.1) + warmup
 
 func TestADayCostsTheSameWheneverItIsAsked(t *testing.T) {
 	f, op := hourly(t)
-	for range 3 { // at 14:15, inside the ban; at 19:15, when nothing mines; at 00:15
+	for range testenv.Size(1, 3) { // at 14:15, inside the ban; at 19:15, when nothing mines; at 00:15
 		if day := planOf(t, op, noonBan).GetDay(); !day.GetKnown() || day.GetPrices() != "known prices" {
 			t.Errorf("%v", day)
 		} else {

@@ -26,6 +26,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -388,6 +389,7 @@ func TestWhoMayDoWhatWithWhose(t *testing.T) {
 	}
 	waits := fmt.Sprint(e.View().Proposals[0].ID)
 	people, checks, known := slices.Sorted(maps.Keys(e.shown)), 0, map[string]bool{}
+	people = testenv.Size([]string{"admin", "stranger", "nobody"}, people)
 	methods := operatorMethods(t)
 	for i := range methods.Len() {
 		method := string(methods.Get(i).Name())

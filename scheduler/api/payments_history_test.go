@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/store/books/export"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 var payoutHistories = flag.Int("payout-histories", 8, "how many histories TestExportedIncomeIsTheCoinsEarned plays")
@@ -248,7 +249,7 @@ func (h *payoutHistory) checkPeriod(t *testing.T, op sluicev1.OperatorServer, fi
 }
 
 func TestExportedIncomeIsTheCoinsEarned(t *testing.T) {
-	for seed := range *payoutHistories {
+	for seed := range testenv.Size(1, *payoutHistories) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			h := newPayoutHistory(seed)
 			op := withBooksAndPolicy(t, state.SchemaVersion, h.policy)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -41,6 +42,7 @@ func crowdedHall(t *testing.T, seed uint64) Scene {
 }
 
 func TestBatchesKeepTheNetAndTheWaits(t *testing.T) {
+	testenv.LongOnly(t, "replays crowded halls twice")
 	for seed := range uint64(3) {
 		s := crowdedHall(t, seed)
 		exact := played(t, s, Sluice)

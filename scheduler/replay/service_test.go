@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -85,6 +86,7 @@ func TestAServiceThatDoesNotPayGetsNoGPU(t *testing.T) {
 
 // The fewest changes are those of a count that follows the wave without its noise.
 func TestADailyWaveChangesTheReplicasLittle(t *testing.T) {
+	testenv.LongOnly(t, "replays a week")
 	const step = 2 * 60_000
 	rng := rand.New(rand.NewPCG(1, 1))
 	var demand []Demand

@@ -33,6 +33,9 @@ func TestATargetCostsWhatTwoRunsDifferBy(t *testing.T) {
 		"overlap":        {"a1", tariff, "use: mining\nmax: 50%" + second + "use: mining\nmax: 20%"},
 		"cheap jobs":     {"g1", tariff + "charges: [{price: 10 USD/kW}]", "use: training\nmin: 30%"},
 	} {
+		if testing.Short() && name != "demand charge" {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			with := hall(t, c.model, 4, c.policy, target+c.target)
 			with.Alone = false

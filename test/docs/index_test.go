@@ -80,6 +80,13 @@ func TestIndexNamesEveryPage(t *testing.T) {
 func TestLinksResolve(t *testing.T) {
 	const top = "../.."
 	checked := 0
+	pages := map[string][]string{}
+	anchorsOf := func(path string) []string {
+		if pages[path] == nil {
+			pages[path] = anchors(read(t, path))
+		}
+		return pages[path]
+	}
 	check := func(from, dir, target string) {
 		checked++
 		file, anchor, _ := strings.Cut(target, "#")
@@ -89,7 +96,7 @@ func TestLinksResolve(t *testing.T) {
 		}
 		if _, err := os.Stat(path); err != nil {
 			t.Errorf("%s: %s: there is no such file", from, target)
-		} else if anchor != "" && !slices.Contains(anchors(read(t, path)), anchor) {
+		} else if anchor != "" && !slices.Contains(anchorsOf(path), anchor) {
 			t.Errorf("%s: %s: there is no such heading", from, target)
 		}
 	}

@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // demo is one running `sluice dev` as a newcomer starts it, with the command
@@ -240,7 +242,7 @@ func (d *demo) settled(t testing.TB, training, mining int64) status {
 // A newcomer's first minute: ready at once, and gone without a trace.
 func TestDemoIsReadyAtOnceAndLeavesNothing(t *testing.T) {
 	var ready, ended []time.Duration
-	for range shortOr(1, 3) {
+	for range testenv.Size(1, 3) {
 		d := startDemo(t)
 		ready = append(ready, d.took)
 		if d.ready.Pid != d.p.pid || d.ready.Seconds <= 0 || d.ready.Seconds > d.took.Seconds() || !strings.HasPrefix(d.ready.HTTP, "http://127.0.0.1:") {

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // runGuide runs every command of a page of docs, in one shell from top
@@ -108,7 +110,7 @@ func (d *demo) guideToATarget(t *testing.T) {
 func TestGuideToTheSignedMonth(t *testing.T) {
 	t.Parallel()
 	// The month has four days left, or two weeks; a day passes in under two seconds.
-	d := startDemoAt(t, time.March, shortOr(27, 17), "--speed", "50000", "--nodes", "1", "--asics", "1", "--no-jobs")
+	d := startDemoAt(t, time.March, testenv.Size(27, 17), "--speed", "50000", "--nodes", "1", "--asics", "1", "--no-jobs")
 	var month string
 	poll(t, 180*time.Second, "a month is over", func() (bool, string) {
 		out := d.must("", "report", "months", "-o", "name")

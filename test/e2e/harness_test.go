@@ -59,14 +59,6 @@ func setDefaults() {
 	}
 }
 
-// shortOr picks the first value under -short and the second without it.
-func shortOr[T any](short, long T) T {
-	if testing.Short() {
-		return short
-	}
-	return long
-}
-
 func buildAndRun(m *testing.M) int {
 	// Short, as Unix sockets below it allow about a hundred bytes of path.
 	dir, err := os.MkdirTemp("", "sle2e-")

@@ -26,6 +26,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/auth/identity/enroll"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -166,7 +167,7 @@ func (s *gpuSite) attempts(t *testing.T, job string) []*sluicev1.Attempt {
 // The page "New kernel, new driver", while jobs that save their steps run on most of the nodes.
 // It runs alone: its agents live in this process, and its jobs have a second to save.
 func TestGuideToMaintenance(t *testing.T) {
-	s, count := newGPUSite(t, slurmPolicy), shortOr(3, 10)
+	s, count := newGPUSite(t, slurmPolicy), testenv.Size(3, 10)
 	var nodes []*gpuNode
 	for i := range count {
 		n := s.node(t, fmt.Sprintf("n%02d", i+1), "V100", 1)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // moved counts changes of use until there are enough, for as long as a slow machine
@@ -98,8 +100,8 @@ func TestReplayOfGeneratedSeriesMovesDevices(t *testing.T) {
 	coin.WriteString("]\n")
 	csv, js := h.write("power.csv", power.String()), h.write("coin.json", coin.String())
 	d := startDemoIn(t, h, "--power", csv, "--region", "XB", "--hashprice", js+":btc", "--fx", "1.25", "--speed", "3600",
-		"--nodes", shortOr("1", "4")) // each change of use starts a process
-	changes, low, high := d.moved(t, shortOr(0, 10*time.Second), 10)
+		"--nodes", testenv.Size("1", "4")) // each change of use starts a process
+	changes, low, high := d.moved(t, testenv.Size(0, 10*time.Second), 10)
 	for began := time.Now(); (low != -31_875 || high != 500_000) && time.Since(began) < patience*time.Minute; { // an hour passes in a second
 		n, l, h := d.moved(t, time.Second, 0)
 		changes, low, high = changes+n, min(low, l), max(high, h)
@@ -123,7 +125,7 @@ func TestReplayOfRecordedSeriesMovesDevices(t *testing.T) {
 	// The market's date decides which recorded days are played.
 	d := startDemoAt(t, time.January, 2, "--hashprice", filepath.Join(data, "replay/btc_hashprice_daily.csv"), "--power", filepath.Join(data, "replay/power_price_hourly.csv"),
 		"--region", "DE-LU", "--speed", "3600")
-	changes, low, high := d.moved(t, shortOr(3*time.Second, 20*time.Second), 5)
+	changes, low, high := d.moved(t, testenv.Size(3*time.Second, 20*time.Second), 5)
 	figure(t, "recorded series DE-LU at 3600 x: %d changes of use of 20 devices, energy %.4f to %.4f USD/kWh", changes, float64(low)/1e6, float64(high)/1e6)
 	if high <= low {
 		t.Errorf("the energy price stood at %d", low)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/whatif"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -31,7 +32,7 @@ func busyHall(t *testing.T) hall {
 func periods() []time.Duration {
 	all := []time.Duration{15 * time.Minute, 100 * time.Minute, 8 * time.Hour, 3 * 24 * time.Hour, 30 * 24 * time.Hour}
 	if *adviceCount < fullCampaign {
-		return all[:3]
+		return all[:testenv.Size(1, 3)]
 	}
 	return all
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/decision/explain"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -242,7 +243,8 @@ func TestAdviceCoversTheRoundsAfterAStart(t *testing.T) {
 // TestAdviceHoldsWhenItIsFollowed draws clusters, and follows one piece of advice in each.
 func TestAdviceHoldsWhenItIsFollowed(t *testing.T) {
 	kinds, followed, wrong := map[string]int{}, 0, 0
-	for seed := *adviceSeed; followed < *adviceCount && wrong < 20; seed++ {
+	count := testenv.Size(10, *adviceCount)
+	for seed := *adviceSeed; followed < count && wrong < 20; seed++ {
 		held := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			if kind := followAdvice(t, seed); kind != "" {
 				kinds[kind]++
@@ -257,7 +259,7 @@ func TestAdviceHoldsWhenItIsFollowed(t *testing.T) {
 		}
 	}
 	t.Logf("%d pieces of advice, %d false: %v", followed, wrong, kinds)
-	if len(kinds) < 6 && *adviceCount >= 60 {
+	if len(kinds) < 6 && count >= 60 {
 		t.Errorf("the advice was of the kinds %v, want at least six", slices.Sorted(maps.Keys(kinds)))
 	}
 }

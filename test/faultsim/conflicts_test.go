@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/decision/explain"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -164,7 +165,7 @@ func playJudged(t *testing.T, strict bool, setUp func(scenario, *site)) scenario
 }
 
 func TestConflictsBreakNoRule(t *testing.T) {
-	for _, name := range sorted(conflicts) {
+	for _, name := range testenv.Sample(sorted(conflicts), 2) {
 		t.Run(name, func(t *testing.T) { playJudged(t, true, conflicts[name]) })
 	}
 }

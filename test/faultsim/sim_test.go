@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -106,7 +107,7 @@ func (c *campaign) add(t *testing.T, cover Coverage, v *Violation) {
 
 // TestSeeds plays the whole product: each seed draws its own cluster, people and faults.
 func TestSeeds(t *testing.T) {
-	c := campaign{short: 6, whole: 60, limit: 500}
+	c := campaign{short: 1, whole: 60, limit: 500}
 	c.cases = append(allKinds(), "site's draw checked", "bill checked", "job inserted", "stopped in a freeze", "job held by a budget")
 	c.cases = append(c.cases, adviceCases...)
 	c.cases = append(c.cases, "lines checked", "plan judged", "ramp checked", "notice checked", "full queue", "nodes joined together", "preempted without a fault",
@@ -119,14 +120,14 @@ func TestSeeds(t *testing.T) {
 
 // TestDays judges the plans and reasons of whole days.
 func TestDays(t *testing.T) {
-	c := campaign{Options: Options{Day: true}, short: 2, whole: 30, limit: 200}
+	c := campaign{Options: Options{Day: true}, short: 1, whole: 30, limit: 200}
 	c.cases = []string{"plan judged", "checked in a ban", "job succeeded"}
 	c.play(t)
 }
 
 // TestStorms plays many faults at once under random plans.
 func TestStorms(t *testing.T) {
-	c := campaign{Options: Options{Storm: true}, short: 30, whole: 300, limit: 1500}
+	c := campaign{Options: Options{Storm: true}, short: 5, whole: 300, limit: 1500}
 	c.cases = []string{"fault: fenced while off", "fence refused", "deposed leader goes on", "plan of a deposed leader", "committed but unknown",
 		"asked again", "repeat answered", "command: Lost", "ended by lease", "lease cut on a full disk", "adopted", "miner kept", "save refused",
 		"second agent refused", "plan parts refused", "preemptions", "job succeeded", "job failed", "job cancelled", "job held", "snapshot restored",
@@ -139,14 +140,14 @@ func TestStorms(t *testing.T) {
 // TestEndings plays storms with chains of jobs and lost disks. No job is doubled, no gang mixes two steps, no
 // attempt starts twice, and no job outlives its cancellation by more than its grace.
 func TestEndings(t *testing.T) {
-	c := campaign{Options: Options{Storm: true, Endings: true}, short: 20, whole: 120, limit: 600}
+	c := campaign{Options: Options{Storm: true, Endings: true}, short: 3, whole: 120, limit: 600}
 	c.cases = []string{"chain continued", "successor refused", "gang resumed", "cancelled while it ran", "preemptions", "ending: RUN_MISSING"}
 	c.play(t)
 }
 
 // TestFiles plays real files through disk limits, drains, repairs, reboots and moves. No job repeats a saved step.
 func TestFiles(t *testing.T) {
-	c := campaign{Options: Options{Files: true}, short: 3, whole: 20, limit: 200}
+	c := campaign{Options: Options{Files: true}, short: 1, whole: 20, limit: 200}
 	for _, what := range []string{"resumption judged", "warning", "DISK_FULL", "NO_DISK_ROOM", "thinned", "limit changed", "ended job removed",
 		"drain", "repair", "reboot", "shutdown reported jobs' ends", "moved", "inherited"} {
 		c.cases = append(c.cases, "files: "+what)
@@ -156,13 +157,13 @@ func TestFiles(t *testing.T) {
 
 // TestData plays data sets, results and copies in a bucket that fails, and destroys a node's disk.
 func TestData(t *testing.T) {
-	c := campaign{Options: Options{Data: true}, short: 2, whole: 10, limit: 200}
+	c := campaign{Options: Options{Data: true}, short: 1, whole: 10, limit: 200}
 	c.cases = []string{"data: set read", "data: result read", "data: collected", "data: folder restored", "data: directory restored", "data: spare restored"}
 	c.play(t)
 }
 
 func TestSameSeedSameRun(t *testing.T) {
-	for _, o := range []Options{{Seed: 7, Storm: true}, {Seed: *first}, {Seed: *first, Files: true}} {
+	for _, o := range testenv.Sample([]Options{{Seed: 7, Storm: true}, {Seed: *first}, {Seed: *first, Files: true}}, 1) {
 		var traces [2][]string
 		for i := range traces {
 			o.Trace = func(line string) { traces[i] = append(traces[i], line) }

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -58,7 +59,7 @@ func (m *machine) hashes() bool { return m.does().rate > 0 }
 func (m *machine) sleeps() bool { return m.order() == nil }
 
 func TestAShortOutageOfPoolsRestartsNothing(t *testing.T) {
-	for variant := range 16 {
+	for variant := range testenv.Size(2, 16) {
 		spares, mute, terse, resumes := variant&1 > 0, variant&2 > 0, variant&4 > 0, variant&8 > 0
 		t.Run(fmt.Sprintf("spares %t, mute %t, terse %t, resumes %t", spares, mute, terse, resumes), func(t *testing.T) {
 			h := runningHall(t, twoASICs(spares))
@@ -181,6 +182,7 @@ func parkedWeak(t *testing.T) (miningHall, *machine) {
 }
 
 func TestAWeakMachineIsTriedAtGrowingIntervals(t *testing.T) {
+	testenv.LongOnly(t, "plays more than an hour")
 	h, m := parkedWeak(t)
 	expect.Equal(t, "its fault in sleep", m.record().Code, workload.FaultLow)
 	h.await("it gets a try", market.FirstRetry, m.busy)

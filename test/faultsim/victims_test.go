@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -23,6 +24,7 @@ func (s served) wantStops(when string, want int, jobs ...workload.JobID) {
 
 // Three jobs at the service's bid fill the node. Job 3 never saves; see proc.saving.
 func TestAGrowingServiceCostsEqualJobsTheLeastWork(t *testing.T) {
+	testenv.LongOnly(t, "plays more than an hour")
 	s := newServed(t, 1, 4)
 	s.chat.max, s.chat.revision = 4, 0
 	s.apply("serve")

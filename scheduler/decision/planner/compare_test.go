@@ -5,13 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // Beyond a demand charge's line no miner pays, and a share of nothing is always kept.
 func TestASharesTotalAndADemandChargeComeToRest(t *testing.T) {
 	shares := []string{"coin/KAS, measure: revenue, min: 60%", "training, measure: power, min: 60%", "mining, measure: devices, min: 80%"}
-	for _, share := range shares {
+	for _, share := range testenv.Sample(shares, 1) {
 		for _, charge := range []string{"0.5", "2", "20"} {
 			t.Run(share+" at "+charge, func(t *testing.T) {
 				w := newBilledWorld(t, peakDoc(charge))

@@ -168,8 +168,9 @@ func TestEveryStopHasASuccessor(t *testing.T) {
 			w.obey()
 		}
 	}
-	for round := range rounds(10) { // few of the drawn clusters see one
-		if rapid.Check(t, anew(round, property)); stops >= 5 {
+	for round := range 10 { // few of the drawn clusters see one
+		rapid.Check(t, anew(round, property))
+		if testing.Short() || stops >= 5 {
 			return
 		}
 	}

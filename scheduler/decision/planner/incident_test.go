@@ -164,10 +164,9 @@ func TestIncident_kueue_3779(t *testing.T) {
 		}
 		w.settled()
 	}
-	for round := range rounds(1) {
-		if rapid.Check(t, anew(round, property)); stops > 0 {
-			return
-		}
+	rapid.Check(t, property)
+	if testing.Short() || stops > 0 {
+		return
 	}
 	t.Error("nothing was ever preempted")
 }

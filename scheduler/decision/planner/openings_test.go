@@ -89,8 +89,9 @@ func TestInsertedIsWhatARoundWouldStart(t *testing.T) {
 			}
 		}
 	}
-	for round := range rounds(20) { // many of the drawn clusters have no room
-		if rapid.Check(t, anew(round, property)); inserted >= 50 {
+	for round := range 20 { // many of the drawn clusters have no room
+		rapid.Check(t, anew(round, property))
+		if testing.Short() || inserted >= 50 {
 			return
 		}
 	}

@@ -47,8 +47,9 @@ func TestNoJobPassesItsElder(t *testing.T) {
 			}
 		}
 	}
-	for round := range rounds(20) { // few jobs that start find others waiting
-		if rapid.Check(t, anew(round, property)); inserted >= 10 && decided >= 10 {
+	for round := range 20 { // few jobs that start find others waiting
+		rapid.Check(t, anew(round, property))
+		if testing.Short() || inserted >= 10 && decided >= 10 {
 			return
 		}
 	}

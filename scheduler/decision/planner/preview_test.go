@@ -2,7 +2,9 @@ package planner_test
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -90,7 +93,8 @@ func TestATargetCostsWhatItSays(t *testing.T) {
 	for i, h := range halls {
 		plain[i] = aDay(h.world(t))
 	}
-	for name, body := range kindsOfTarget {
+	for _, name := range testenv.Sample(slices.Sorted(maps.Keys(kindsOfTarget)), 1) {
+		body := kindsOfTarget[name]
 		t.Run(name, func(t *testing.T) {
 			n, worst := 0, 0.0
 			for i, h := range halls {

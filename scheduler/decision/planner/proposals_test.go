@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -152,7 +153,7 @@ func TestAWindowSpansTheRacksThatCanPowerIt(t *testing.T) {
 
 // The fixture proves each plan, and checks each rack's cap by its own sums.
 func TestAGangStartsExactlyIfItsRacksHaveRoom(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range testenv.Size[uint64](10, 60) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		caps, room := make([]int, 2+random.IntN(3)), 0
 		for r := range caps {

@@ -104,8 +104,9 @@ func TestBackfillNeverDelaysAGang(t *testing.T) {
 			w.run()
 		}
 	}
-	for round := range rounds(5) {
-		if rapid.Check(t, anew(round, property)); filled >= 20 && told >= 20 {
+	for round := range 5 {
+		rapid.Check(t, anew(round, property))
+		if testing.Short() || filled >= 20 && told >= 20 {
 			return
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -116,11 +117,7 @@ func (w *world) stoppedJobYieldsToGang() bool {
 
 func TestNoTargetParksADeviceWithoutMakingRoom(t *testing.T) {
 	t.Parallel()
-	seeds := uint64(3000)
-	if testing.Short() {
-		seeds = 100
-	}
-	for seed := range seeds {
+	for seed := range testenv.Size[uint64](10, 3000) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		w, capped := drawnHall(t, rng)
 		d := drawTarget(rng)

@@ -58,6 +58,7 @@ func TestAWideLineIsRefusedBeforeItIsSplit(t *testing.T) {
 
 // Each file has less than 2 MB, and stands for gigabytes.
 func TestLimitsCountWhatAFileExpandsTo(t *testing.T) {
+	testenv.LongOnly(t, "expands files up to their limits")
 	limit := 250 // MiB
 	if testenv.Race() {
 		limit = 600 // The race detector doubles the allocations.

@@ -60,9 +60,9 @@ func TestSheetsAddUpToTheAccounts(t *testing.T) {
 			reached["corrections"] += n
 		}
 	}
-	for round := range rounds(10) { // few draws meet a correction
+	for round := range 10 { // few draws meet a correction
 		rapid.Check(t, anew(round, property))
-		if reached["lines"] > 0 && reached["corrections"] > 0 {
+		if testing.Short() || reached["lines"] > 0 && reached["corrections"] > 0 {
 			return
 		}
 	}

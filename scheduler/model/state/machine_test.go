@@ -514,9 +514,13 @@ func TestStateMachine(t *testing.T) {
 			t.Fatalf("in pieces the state is another document:\n%s\n%s", a.Bytes(), whole.Bytes())
 		}
 	}
+	if testing.Short() {
+		rapid.Check(t, property)
+		return
+	}
 	// What a round of draws reaches is luck; all of it is reached in a few.
 	var missing []string
-	for round := range rounds(30) {
+	for round := range 30 {
 		if rapid.Check(t, anew(round, property)); t.Failed() {
 			return
 		}
@@ -526,15 +530,6 @@ func TestStateMachine(t *testing.T) {
 		}
 	}
 	t.Errorf("the machine never reached %q", missing)
-}
-
-// rounds is the number of calls to rapid.Check that draw n times its full count of cases.
-// Under -short a call draws a fifth of them.
-func rounds(n int) int {
-	if testing.Short() {
-		return 5 * n
-	}
-	return n
 }
 
 // anew gives each round other cases, although make test starts every call of rapid.Check from one seed.

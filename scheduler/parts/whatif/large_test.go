@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/replay/scenario"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/largehall"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -49,6 +50,7 @@ func changeOf(t *testing.T, v *state.View, document string) change.Change {
 
 // The sample has its least size here, so that it is a small part of a hall that can be played beside it.
 func TestASampleCostsWhatTheWholeHallDoes(t *testing.T) {
+	testenv.LongOnly(t, "replays a large hall in full")
 	const dailyRevenue = 30_000e6 // A cost near 0 is only known to a thousandth of this.
 	mixes := [][]int{{1, 1, 1, 1, 1, 1, 2, 4, 4, 8, 8, 16, 32, 64}}
 	if *allGangs {

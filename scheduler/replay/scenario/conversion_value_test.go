@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/replay/conversion"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -46,6 +47,7 @@ func resultOf(t *testing.T, study *conversion.Study) conversion.Result {
 }
 
 func TestTheAdvisedSizeIsTheBestOfAll(t *testing.T) {
+	testenv.LongOnly(t, "replays every size of a conversion")
 	for seed := range *halls {
 		r := rand.New(rand.NewPCG(uint64(seed), 1))
 		in, offer := buyer(t)
@@ -84,6 +86,9 @@ func TestLikeHoursAndDevicesNetWhatAWholeReplayNets(t *testing.T) {
 		"a curtailment": "{kind: Calendar, name: c, reduce: {to: 200kW}, window: {hours: '17:00-21:30'}}",
 		"an offer":      "{kind: Calendar, name: c, offer: {baseline: 300kW, pay: 120 USD/MWh}, window: {hours: '17:00-21:00'}}",
 	} {
+		if testing.Short() && name != "a ban" {
+			continue
+		}
 		in, offer := buyer(t)
 		in.Fleet, in.Policy = file(t, "Model,Quantity\nAntminer S21,130\nAntminer S19k Pro,50\n"), documents(t, policy)
 		in.Power, in.To, offer.Connection, offer.Shares = file(t, prices), "2026-01-03", "550kW", []string{"5%"}
@@ -123,6 +128,7 @@ func TestALeaseThatPaysOnlyAtScaleIsNamed(t *testing.T) {
 }
 
 func TestALargeHallInRoublesUnderABan(t *testing.T) {
+	testenv.LongOnly(t, "converts a hall of 100 MW")
 	in, offer := buyer(t)
 	in.Fleet, in.Policy = file(t, "Model,Quantity\nAntminer S21,28500\n"), documents(t, winterBan)
 	in.Power, in.FX, in.Demand = "5.4 RUB/kWh", "1 USD = 90 RUB", "12000 GPUs at 290"

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // vertices finds the optimum of a tiny program with finite column bounds by
@@ -248,7 +250,7 @@ func TestGoesOnFromABasis(t *testing.T) {
 // A start that is singular, of the wrong size or full of nonsense costs time,
 // not the answer; the same start gives the same bits.
 func TestMendsAnyStart(t *testing.T) {
-	for seed := range uint64(200) {
+	for seed := range testenv.Size[uint64](20, 200) {
 		m := random(seed, shape(seed%uint64(wild)))
 		want := Solve(m, nil, 0)
 		s := stream(seed)

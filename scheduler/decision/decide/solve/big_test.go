@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // Packing by counts of kinds must say what the rule says gang by gang, whoever
@@ -72,7 +73,8 @@ func TestPackingByKindsIsTheRule(t *testing.T) {
 // The first certified plan of a large fleet is within four percent, by a fixed
 // amount of work.
 func TestFirstPlanOfALargeFleet(t *testing.T) {
-	for seed := uint64(1); seed <= seeds(2, 1); seed++ {
+	testenv.LongOnly(t, "solves a large fleet")
+	for seed := uint64(1); seed <= testenv.Size[uint64](1, 2); seed++ {
 		p := Generate(100_000, 5000, ShapeDefault, seed)
 		r, _ := Solve(&p, nil, Quick)
 		if r.GapPPM > 40_000 {

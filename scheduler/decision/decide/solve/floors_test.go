@@ -4,11 +4,13 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // Without gangs nothing keeps a plan from its relaxation but targets: a job that
 // leaves the site whose floor it fills for a better place costs the whole plan.
 func TestSpreadingKeepsFloors(t *testing.T) {
+	testenv.LongOnly(t, "solves a large fleet")
 	p := Generate(10_000, 1000, ShapeDefault, 3)
 	var offers []decide.Offer
 	for _, o := range p.Offers {

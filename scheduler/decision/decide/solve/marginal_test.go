@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // Ten miners of 300 W under a cap that lets six work: a kilowatt more is worth
@@ -29,8 +30,9 @@ func TestMarginalsAreFiniteSteps(t *testing.T) {
 // A step more is never worth more than a step less costs, and a result of the
 // other problem never beats what the step promises.
 func TestMarginalsBoundWhatReallyHappens(t *testing.T) {
+	testenv.LongOnly(t, "solves a large fleet")
 	priced := 0
-	for seed := range seeds(2, 1) {
+	for seed := range uint64(2) {
 		p := Generate(200, 20, ShapeTightPower, seed)
 		p.Policy.MaxMoves = 0
 		r, w := Solve(&p, nil, decide.Budget{})

@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/decidetest"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/verify"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // checkPlacement compares a placement with its plan.
@@ -87,7 +88,8 @@ func checkPlacement(t *testing.T, p *decide.Problem, inv decide.Inventory, cur, 
 }
 
 func TestPlaceFollowsThePlanOverRounds(t *testing.T) {
-	for seed := range seeds(3, 1) {
+	testenv.LongOnly(t, "solves a large fleet")
+	for seed := range uint64(3) {
 		p := Generate(400, 40, ShapeDefault, seed)
 		inv := decidetest.InventoryOf(&p)
 		rng := splitmix(seed)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/decidetest"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // cappedRacks is a hall whose racks have two nodes of eight mining GPUs each. Rack r is class r and zone r+1.
@@ -207,7 +208,7 @@ func busyRacks(racks int, seed uint64) decide.Problem {
 }
 
 func TestNoGangIsStoppedNeedlessly(t *testing.T) {
-	for seed := range seeds(20, 5) {
+	for seed := range testenv.Size[uint64](5, 20) {
 		p := busyRacks(40, seed)
 		for _, budget := range []decide.Budget{{Pivots: noRelaxation, PriceSweeps: 1, Moves: 1}, {}} {
 			r, _ := Solve(&p, nil, budget)
@@ -224,6 +225,7 @@ func TestNoGangIsStoppedNeedlessly(t *testing.T) {
 }
 
 func TestHundredsOfEqualRacksAreSolvedClosely(t *testing.T) {
+	testenv.LongOnly(t, "solves a large fleet")
 	p := busyRacks(640, 1)
 	r, _ := Solve(&p, nil, decide.Budget{})
 	mustVerify(t, &p, &r)

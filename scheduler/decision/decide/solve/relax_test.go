@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/decide/decidetest"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/lp"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/verify"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // whole is the relaxation of p with every offer in it.
@@ -28,11 +29,8 @@ func whole(p *decide.Problem, short []int64) (*relaxation, lp.Solution) {
 // Sifting must end at the optimum of the program with all offers, and the exact
 // bound at its prices must be that optimum but for rounding.
 func TestSiftingReachesTheRelaxation(t *testing.T) {
-	for i, shape := range []string{ShapeDefault, ShapeTightPower, ShapeTightCoin, ShapeHardAI} {
-		for seed := range uint64(2) {
-			if testing.Short() && int(seed) != i%2 { // each shape once, with or without a limit of moves
-				continue
-			}
+	for _, shape := range testenv.Sample([]string{ShapeDefault, ShapeTightPower, ShapeTightCoin, ShapeHardAI}, 1) {
+		for seed := range testenv.Size[uint64](1, 2) {
 			p := Generate(300, 40, shape, seed)
 			p.Policy.MaxMoves = int64(seed) * 200
 			r, w := Solve(&p, nil, decide.Budget{})
@@ -77,7 +75,8 @@ func TestRelaxationIsAboveTheBestPlan(t *testing.T) {
 }
 
 func TestWithoutPivotsTheWalkStillProves(t *testing.T) {
-	for seed := range seeds(4, 1) {
+	testenv.LongOnly(t, "solves a large fleet")
+	for seed := range uint64(4) {
 		p := Generate(600, 60, ShapeDefault, seed)
 		r, w := Solve(&p, nil, decide.Budget{})
 		low, lw := Solve(&p, nil, decide.Budget{Pivots: 1})
@@ -97,6 +96,7 @@ func TestWithoutPivotsTheWalkStillProves(t *testing.T) {
 }
 
 func TestAnyStoredBasisWillDo(t *testing.T) {
+	testenv.LongOnly(t, "solves a large fleet")
 	p := Generate(600, 60, ShapeDefault, 5)
 	p.Policy.HoldGapPPM = 0
 	_, w := Solve(&p, nil, decide.Budget{})

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // seatingOf is a search at the prices that reseat would start with.
@@ -265,7 +266,7 @@ func TestSmallFleetsAreSolvedClosely(t *testing.T) {
 	for _, c := range []struct {
 		devices, jobs int
 		seed          uint64
-	}{{1000, 120, 9}, {2000, 200, 1}}[:seeds(2, 1)] {
+	}{{1000, 120, 9}, {2000, 200, 1}}[:testenv.Size[uint64](1, 2)] {
 		p := Generate(c.devices, c.jobs, ShapeDefault, c.seed)
 		p.Policy.HoldGapPPM = 0
 		r, w := Solve(&p, nil, decide.Budget{})

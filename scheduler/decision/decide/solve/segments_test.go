@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/decidetest"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/verify"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 func spanning(seed uint64, racks, nodeSize int) decide.Problem {
@@ -15,7 +16,7 @@ func spanning(seed uint64, racks, nodeSize int) decide.Problem {
 }
 
 func TestSpansEqualBruteForce(t *testing.T) {
-	n, started := seeds(1000, 200), uint64(0)
+	n, started := testenv.Size[uint64](200, 1000), uint64(0)
 	for seed := range n {
 		p := spanning(seed, 1+int(seed%2), 3)
 		r, _ := Solve(&p, nil, decide.Budget{Moves: 1000})
@@ -40,7 +41,7 @@ func TestSpansEqualBruteForce(t *testing.T) {
 }
 
 func TestSpansAreCertifiedAndPlaced(t *testing.T) {
-	for seed := range seeds(400, 60) {
+	for seed := range testenv.Size[uint64](60, 400) {
 		p := spanning(seed, 2+int(seed%9), 6)
 		for r := range p.Rows {
 			if p.Rows[r].Kind == decide.RowAIShare && seed%2 == 0 {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // floorUnderACap draws 9 to 28 GPUs of several models, with a floor on miners or watts that is near what the cap allows.
@@ -30,7 +31,7 @@ func floorUnderACap(seed uint64) decide.Problem {
 }
 
 func TestSmallFleetsComeNearestToAFloorUnderACap(t *testing.T) {
-	for seed := range seeds(600, 100) {
+	for seed := range testenv.Size[uint64](100, 600) {
 		p := floorUnderACap(seed)
 		r, _ := Solve(&p, nil, decide.Budget{})
 		mustVerify(t, &p, &r)
@@ -44,7 +45,7 @@ func TestSmallFleetsComeNearestToAFloorUnderACap(t *testing.T) {
 // The most miners fit under a cap if the most frugal ones come first.
 func TestAFloorOfMinersTakesTheFrugalOnes(t *testing.T) {
 	for _, fleet := range []struct{ classes, devices int64 }{{25, 1}, {12, 2}, {5, 40}} {
-		for seed := range seeds(50, 10) {
+		for seed := range testenv.Size[uint64](10, 50) {
 			rng, total := splitmix(seed), fleet.classes*fleet.devices
 			room := total * rng.between(50, 200)
 			p := decide.Problem{Coins: 1, Policy: decide.Policy{HorizonMinutes: 60}, Zones: []decide.Zone{{Parent: decide.None, CapW: room}}}

@@ -23,14 +23,6 @@ func mustVerify(t testing.TB, p *decide.Problem, r *decide.Result) {
 	}
 }
 
-// seeds is the number of fleets that a test generates: all, or few under -short.
-func seeds(all, few uint64) uint64 {
-	if testing.Short() {
-		return few
-	}
-	return all
-}
-
 func TestEmptyProblemsHaveACertifiedPlan(t *testing.T) {
 	for _, p := range []decide.Problem{
 		{Policy: decide.Policy{HorizonMinutes: 60}},
@@ -80,6 +72,7 @@ func TestShapesAreCertified(t *testing.T) {
 }
 
 func TestHoldKeepsThePlanUntilSomethingMatters(t *testing.T) {
+	testenv.LongOnly(t, "solves a large fleet")
 	p := Generate(800, 60, ShapeDefault, 3)
 	p.Policy.HoldGapPPM = 150_000
 	first, w := Solve(&p, nil, decide.Budget{})
@@ -170,6 +163,7 @@ func without(p decide.Problem, job int) decide.Problem {
 }
 
 func TestArrivalsAreServedWhileThePlanIsHeld(t *testing.T) {
+	testenv.LongOnly(t, "solves a large fleet")
 	p := Generate(800, 60, ShapeDefault, 3)
 	p.Policy.HoldGapPPM = 150_000
 	for j := range p.Jobs {
@@ -298,7 +292,8 @@ func TestVerifyRefusesEveryChangedField(t *testing.T) {
 			}
 		}
 	}()
-	for _, p := range []decide.Problem{Generate(200, 24, ShapeTightPower, 1), Generate(200, 24, ShapeHardAI, 2), tiny8} {
+	problems := []decide.Problem{tiny8, Generate(200, 24, ShapeTightPower, 1), Generate(200, 24, ShapeHardAI, 2)}
+	for _, p := range testenv.Sample(problems, 1) {
 		r, _ := Solve(&p, nil, decide.Budget{})
 		mustVerify(t, &p, &r)
 		n := 0

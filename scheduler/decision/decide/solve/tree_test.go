@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/decidetest"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/verify"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 var treeInstances = flag.Int("tree-instances", 1000, "random tiny instances whose proof by cases is compared with brute force")
@@ -247,7 +248,7 @@ func TestSetsOfAClassAgainstEnumeration(t *testing.T) {
 // before then speaks of another problem.
 func TestTreeOfAnotherContractIsDropped(t *testing.T) {
 	trees := 0
-	for seed := range seeds(60, 15) {
+	for seed := range testenv.Size[uint64](5, 60) {
 		p := Generate(60, 12, ShapeDefault, seed)
 		p.Policy.HoldGapPPM = decide.PPM
 		_, w := Solve(&p, nil, decide.Budget{})

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 const (
@@ -121,7 +122,7 @@ func undo(t *testing.T, v *state.View, before *config.Set, c Change, all bool) {
 }
 
 func TestDatedEditsChangeNoOtherDay(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range testenv.Size[uint64](6, 60) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		first := flatTariff("grid", 1, "")
 		v := viewWith(t, gridSite+first)
