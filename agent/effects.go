@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/cuda"
+	"github.com/sluice-project/sluice/workload/legacy"
 	"github.com/sluice-project/sluice/workload/training"
 )
 
@@ -400,6 +401,7 @@ func (w *worker) compileTraining(spec *runner.Spec) error {
 	}
 	spec.Inputs = order.Inputs
 	spec.Cache = order.Folder || order.Spec.Run.Setup != "" || order.Spec.Serving() != nil
+	spec.WholeCache = order.Keeps(legacy.SharedCache)
 	if order.Folder {
 		if err := w.beginFolder(spec, order); err != nil {
 			return err

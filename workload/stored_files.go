@@ -16,6 +16,8 @@ type FilesOrder struct {
 	Stopped []JobID `json:"stopped,omitempty"`
 	// Limits covers the tenants that have files here, also while none of their jobs runs.
 	Limits map[TenantName]DiskLimit `json:"limits,omitempty"`
+	// KeepCheckpoints keeps the last checkpoints of ended jobs even when their tenant needs room.
+	KeepCheckpoints bool `json:"keep_checkpoints,omitempty"`
 }
 
 // FilesReport is a node's count of the files on its disk.

@@ -158,6 +158,9 @@ func (r *Runner) measure(d disk, now time.Time, jobs []DiskJob) diskCount {
 		if files.key.Job == 0 || !slices.ContainsFunc(jobs, func(job DiskJob) bool { return job.key() == files.key }) {
 			why = r.claims.of(files.key, now)
 		}
+		if why == unclaimed && files.saves.used && r.claims.keepsCheckpoints() {
+			why = claimedOpen
+		}
 		if why == claimedOpen && files.kind == jobFolder { // A folder's age counts from its job's end.
 			os.Chtimes(filepath.Join(files.id, doneFile), now, now)
 		}

@@ -47,12 +47,15 @@ func (v folderView) cacheEnv(home string) []string {
 	if v.cache.Path == "" {
 		return nil
 	}
-	return []string{
-		"XDG_CACHE_HOME=" + path.Join(home, ".cache"),
+	env := []string{
 		"HF_TOKEN_PATH=" + path.Join(home, ".huggingface", "token"),
 		"CONDA_PKGS_DIRS=" + path.Join(v.cache.Path, condaDir),
 		"CONDA_ALWAYS_COPY=true", "MAMBA_ALWAYS_COPY=true", "UV_LINK_MODE=copy",
 	}
+	if v.wholeCache {
+		return append(env, "XDG_CACHE_HOME="+v.cache.Path, "POETRY_VIRTUALENVS_PATH="+path.Join(home, ".virtualenvs"))
+	}
+	return append(env, "XDG_CACHE_HOME="+path.Join(home, ".cache"))
 }
 
 // accountEnv keeps Poetry's environments apart for jobs that share an account's home on the node.
@@ -67,6 +70,13 @@ func (v folderView) accountEnv() []string {
 // link's place stays. Errors are dropped, as tools then only download again.
 func (v folderView) linkCache(account shim.Reach, runDir string) {
 	if v.cache.Host == "" {
+		return
+	}
+	if v.wholeCache {
+		inDir(account, v.cache.Host, func(cache *os.Root) { cache.Mkdir(condaDir, 0o755) })
+		if v.home.Host != "" {
+			inDir(account, v.home.Host, func(home *os.Root) { relink(home, v.cache.Path, ".cache") })
+		}
 		return
 	}
 	mounted := v.home.Host != v.home.Path
@@ -91,7 +101,7 @@ func (v folderView) linkCache(account shim.Reach, runDir string) {
 		return
 	}
 	inDir(account, v.home.Host, func(home *os.Root) {
-		if target, _ := home.Readlink(".cache"); path.Base(target) == cachePart { // Older agents link all of it.
+		if target, _ := home.Readlink(".cache"); path.Base(target) == cachePart { // An earlier attempt shared all of it.
 			home.Remove(".cache")
 		}
 		for dir, target := range targets { // The links are independent, so order does not matter.

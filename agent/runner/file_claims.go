@@ -71,6 +71,13 @@ func (c *fileClaims) mayExpire() bool {
 	return c.current
 }
 
+// keepsCheckpoints reports whether only their owners remove ended jobs' checkpoints. Releases without an order promised that.
+func (c *fileClaims) keepsCheckpoints() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.order == nil || c.order.KeepCheckpoints
+}
+
 // of returns the claim on a job's files. A job that another node has stopped gets its time from the first call on.
 func (c *fileClaims) of(key JobKey, now time.Time) claim {
 	c.mu.Lock()

@@ -14,6 +14,7 @@ type folderView struct {
 	inputs            []workload.Mount
 	inputsDir         string
 	serves            bool // The job is a serving replica.
+	wholeCache        bool
 }
 
 // viewFolders readies a job's cache, and chooses the paths. Programs store absolute paths, such as that of a
@@ -42,6 +43,7 @@ func (r *Runner) viewFolders(spec Spec) (v folderView, err error) {
 			return v, err
 		}
 		v.cache, v.serves = part(dir, cachePart), spec.Serve != nil
+		v.wholeCache = spec.WholeCache
 	}
 	err = r.viewInputs(&v, spec, mounted)
 	return v, err

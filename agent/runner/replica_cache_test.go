@@ -32,3 +32,17 @@ for dir in . huggingface/hub vllm; do echo x >>$dir/notes; echo $(cat $dir/notes
 		}
 	}
 }
+
+func TestAWholeCacheIsSharedWithinItsTenant(t *testing.T) {
+	b := newBorder(t)
+	for i, c := range []struct {
+		tenant workload.TenantName
+		want   string
+	}{{"red", "x\n"}, {"red", "x\nx\n"}, {"blue", "x\n"}} {
+		s := b.job(c.tenant, `cd $XDG_CACHE_HOME; echo x >>notes; cat notes`)
+		s.Cache, s.WholeCache = true, true
+		if got := b.run(s); got != c.want {
+			t.Errorf("run %d: got %q, want %q", i, got, c.want)
+		}
+	}
+}

@@ -122,6 +122,8 @@ type Spec struct {
 	// workload its tenant's cache.
 	Folder string
 	Cache  bool
+	// WholeCache shares all of ~/.cache, and not only the known download folders.
+	WholeCache bool
 	// Inputs must be in the cache; see AddInput.
 	Inputs []workload.Input
 	// Secrets go to the workload alone, and into no file on a disk.

@@ -59,6 +59,7 @@ func TestWhoseFilesStay(t *testing.T) {
 		want        [3]int64
 	}{
 		"the oldest ended job makes room": {order: &workload.FilesOrder{Open: first, Limits: limit(9)}, want: [3]int64{4, 0, 4}},
+		"checkpoints that last":           {order: &workload.FilesOrder{KeepCheckpoints: true, Limits: limit(7)}, want: [3]int64{2, 2, 2}},
 		"an open job over the limit":      {order: &workload.FilesOrder{Open: first, Limits: limit(3)}, want: [3]int64{4, 4, 4}, full: true},
 		"age takes only ended folders":    {order: &workload.FilesOrder{Open: first}, after: late, want: [3]int64{4, 2, 2}},
 		"without a leader":                {order: &workload.FilesOrder{}, alone: true, after: late, want: [3]int64{4, 4, 4}},

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/sessions"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // maxPath is Linux's limit on a path.
@@ -46,6 +47,9 @@ func (o *operator) readJobFiles(ctx context.Context, req *sluicev1.ReadJobFilesR
 		return o.sendCopy(ctx, j, c, req.GetPath(), send)
 	}
 	sources, err := sourcesOf(v, j, req)
+	if !req.GetCheckpoint() { // One node's part is no checkpoint.
+		sources.nodes = o.nodesToCopy(ctx, sources.nodes)
+	}
 	download := jobDownload{fileSources: sources, job: j, send: send}
 	download.open = func(ctx context.Context, files *sluicev1.JobFiles) (sessions.ExecStream, func(), error) {
 		return o.openFiles(ctx, j, files, "copied files from")
@@ -61,6 +65,15 @@ func (o *operator) readJobFiles(ctx context.Context, req *sluicev1.ReadJobFilesR
 		err = download.run(ctx)
 	}
 	return err
+}
+
+// nodesToCopy returns those of a job's nodes that a copy covers by default.
+func (o *operator) nodesToCopy(ctx context.Context, nodes []workload.NodeID) []workload.NodeID {
+	if len(nodes) < 2 || !o.core.View().Keeps(legacy.NarrowCopies) {
+		return nodes
+	}
+	o.warnOf(ctx, legacy.NarrowCopies)
+	return nodes[:1]
 }
 
 func copyCut(node string) error {
@@ -177,7 +190,7 @@ func (o *operator) writeJobFiles(stream sluicev1.Operator_WriteJobFilesServer) e
 	defer done()
 	files.Snapshot = j.Spec.Run.Code != ""
 	if req.GetNode() == "" && j.Folder {
-		node = firstOfGang{node, nodes[1:]}
+		node = firstOfGang{node, o.nodesToCopy(ctx, nodes)[1:]}
 	}
 	return o.relayStreams(stream, node, &sluicev1.Visit{Body: &sluicev1.Visit_Files{Files: files}}, cancel)
 }

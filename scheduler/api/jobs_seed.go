@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 const seedField = "checkpoint.from"
@@ -24,7 +25,8 @@ func (o *operator) resolveSeeds(ctx context.Context, spec *workload.Spec, indice
 	v := o.core.View()
 	r := rights(ctx, v)
 	array := resolveSweepNames(v, r, []string{ref})[0]
-	if tasks := readableTasks(v, r, array); len(tasks) > 0 && len(indices) > 0 && ref != callerJob {
+	oneJob := ref == callerJob || (ref == array && v.Keeps(legacy.FromCheckpoint))
+	if tasks := readableTasks(v, r, array); len(tasks) > 0 && len(indices) > 0 && !oneJob {
 		return matchIndices(v, spec, indices, array, tasks)
 	}
 	earlier, err := permitted(ctx, v, identity.Read, ref)

@@ -6,6 +6,8 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func TestAnUpgradedClusterAnswersAsItsReleaseAndWarns(t *testing.T) {
@@ -46,4 +48,13 @@ func TestAnUpgradedClusterAnswersAsItsReleaseAndWarns(t *testing.T) {
 			t.Errorf("%s once retired: got %d with the warning %q, want %d and none", c.path, code, header.Get("Warning"), c.retired)
 		}
 	}
+}
+
+func TestACopyOfPreview5CoversTheFirstNode(t *testing.T) {
+	s := serve(t)
+	s.must(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion, New: true}})
+	o, nodes := &operator{core: s.fake.core(), log: quiet()}, []workload.NodeID{"a", "b"}
+	expect.Equal(t, "a new cluster", o.nodesToCopy(t.Context(), nodes), nodes)
+	s.apply("{kind: Cluster, name: default, behaveAs: preview-5}")
+	expect.Equal(t, "as Preview 5", o.nodesToCopy(t.Context(), nodes), nodes[:1])
 }

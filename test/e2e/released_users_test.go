@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/released"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 var everyLeg = flag.Bool("every-leg", false, "upgrade from every release, and run the users' scripts after each change of program")
@@ -37,6 +38,21 @@ func TestReleasedUsersGoOn(t *testing.T) {
 			releasedUsersGoOn(t, release)
 		}
 	})
+}
+
+// The scripts of the newest releases work in a new cluster that names their release. That needs no build of it.
+func TestReleasedScriptsWorkUnderBehaveAs(t *testing.T) {
+	testenv.LongOnly(t, "it runs jobs in two clusters")
+	t.Parallel()
+	for name, commit := range map[string]string{"preview-5": "632227f8", "preview-6": "73dc0459"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			u := beginUpgrade(newHome(t), released.Release{Commit: commit})
+			document := u.cli().must("", "policy", "get", "Cluster/default")
+			u.cli().must(document+"\nbehaveAs: "+name, "policy", "apply", "--yes", "-f", "-")
+			u.runScripts("under behaveAs")
+		})
+	}
 }
 
 func releasedUsersGoOn(t *testing.T, release released.Release) {
@@ -69,7 +85,7 @@ func releasedUsersGoOn(t *testing.T, release released.Release) {
 	u.runScripts("after the raise")
 	u.checkOrder("after the raise")
 
-	if release.Commands < state.Version12 { // Later releases have no earlier behaviours.
+	if release.Commands < state.Version12 { // Later releases refuse unknown places.
 		const parks = "operator-park.sh"
 		if a := u.run(parks); !strings.Contains(a.err, "warning: deprecated (unknown-places)") {
 			t.Errorf("%s: got %q, want a warning that names the behaviour", parks, a.err)

@@ -36,7 +36,12 @@ const (
 	FreshFolders    Behaviour = "fresh-folders"
 	Preview4Columns Behaviour = "preview-4-columns"
 
-	PatientReplicas Behaviour = "patient-replicas"
+	PatientReplicas    Behaviour = "patient-replicas"
+	NarrowCopies       Behaviour = "narrow-copies"
+	SharedCache        Behaviour = "shared-cache"
+	FromCheckpoint     Behaviour = "from-checkpoint"
+	LastingCheckpoints Behaviour = "lasting-checkpoints"
+	TariffDocuments    Behaviour = "tariff-documents"
 )
 
 // Everything retires all behaviours at once.
@@ -77,6 +82,25 @@ var Entries = []Entry{
 	{Preview4Columns, 12, "CSV tables have their columns in the order of Preview 4", "read columns by their header"},
 
 	{PatientReplicas, 13, "a replica above its service's minimum preempts only if the gain covers the job's lost work", "let jobs save checkpoints"},
+	{NarrowCopies, 13, "a copy covers only an array's first job and a job's first node", "write ID_INDEX, and name the node"},
+	{SharedCache, 13, "a tenant's jobs share all of XDG_CACHE_HOME", "keep shared files in a data set or a shared directory"},
+	{FromCheckpoint, 13, "checkpoint.from takes one job's checkpoint without its folder", "write ID_INDEX, and expect that job's files"},
+	{LastingCheckpoints, 13, "ended jobs keep their local checkpoints when their tenant needs room", "fetch those that you need"},
+	{TariffDocuments, 13, "tariff list and remove mean Tariff documents unless they have --site or --on", "use sluice policy get or delete"},
+}
+
+// restored holds the version that brought a behaviour back after a release had dropped it.
+var restored = map[Behaviour]int{
+	FreshFolders: 14, Preview4Columns: 14,
+	NarrowCopies: 15, SharedCache: 15, FromCheckpoint: 15, LastingCheckpoints: 15, TariffDocuments: 15,
+}
+
+// Since returns the first version of the commands whose servers can keep the behaviour by its name.
+func (b Behaviour) Since() int { return max(restored[b], b.entry().Last+1) }
+
+// DroppedBy reports whether a version's release had no way to keep the behaviour.
+func (b Behaviour) DroppedBy(version int) bool {
+	return version < restored[b] && version > b.entry().Last
 }
 
 // Kept reports whether a cluster keeps a behaviour. from is the version of the commands from which it
@@ -103,7 +127,7 @@ func (b Behaviour) Warning() string {
 	return fmt.Sprintf("deprecated (%s): %s; %s", e.Name, e.Text, e.Next)
 }
 
-// OnNodes are the behaviours that agents carry out. A job's order lists those that hold.
+// OnNodes are the behaviours of Preview 3 and earlier that agents carry out. A job's order lists those that hold.
 var OnNodes = []Behaviour{RootCheckpointDirs, SharedSteps, PlainTorchrun}
 
 // Variable passes them on to a batch script's keeper and steps, separated by commas.

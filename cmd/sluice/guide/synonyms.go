@@ -129,7 +129,8 @@ func implyList(root *cobra.Command, args []string) []string {
 		return []string{args[0], "list"}
 	}
 	plural := args[0] != noun.Name() && strings.HasSuffix(args[0], "s")
-	if found, _, _ := root.Find(args); plural && found == noun && (len(args) == 1 || isFlag(args[1])) {
+	released := args[0] == "tariff" && len(args) > 1 // Scripts wrote `tariff -o json` while the word was only a kind.
+	if found, _, _ := root.Find(args); (plural || released) && found == noun && (len(args) == 1 || isFlag(args[1])) {
 		return slices.Concat(args[:1], []string{"list"}, args[1:])
 	}
 	return args

@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 type copyOptions struct {
@@ -83,7 +84,7 @@ func (o copyOptions) copy(ctx context.Context, a *command.App, source, destinati
 		})
 	}
 	job := cmp.Or(fromJob, toJob)
-	sweep, err := selectSweep(ctx, c, job)
+	sweep, err := o.selectJobs(ctx, c, job)
 	switch {
 	case err != nil:
 		return err
@@ -95,6 +96,33 @@ func (o copyOptions) copy(ctx context.Context, a *command.App, source, destinati
 	return forEachOfSweep(ctx, a, sweep, "the copy lacks", func(job string) error {
 		return copyJob(job, filepath.Join(destination, job)+string(filepath.Separator))
 	})
+}
+
+// selectJobs is selectSweep for a copy. It also brings the warning for a copy that the server keeps to one node.
+func (o copyOptions) selectJobs(ctx context.Context, c *client.Client, ref string) ([]*sluicev1.Job, error) {
+	sweep, err := selectSweep(ctx, c, ref)
+	if err != nil {
+		return nil, err
+	}
+	byFirstID := len(sweep) > 1 && sweep[0].GetSweep() == ref
+	if !byFirstID && !o.spansNodes(ctx, c, ref) {
+		return sweep, nil
+	}
+	narrow, err := cli.UseLegacy(ctx, c, legacy.NarrowCopies)
+	if narrow && byFirstID {
+		return nil, nil
+	}
+	return sweep, err
+}
+
+// spansNodes reports whether the copy concerns a job's folders on several nodes.
+func (o copyOptions) spansNodes(ctx context.Context, c *client.Client, ref string) bool {
+	if o.node != "" || o.checkpoint {
+		return false
+	}
+	j, _ := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: ref}) // The copy itself reports a failure.
+	attempts := j.GetAttempts()
+	return len(attempts) > 0 && len(client.Nodes(attempts[len(attempts)-1])) > 1
 }
 
 // forEachOfSweep calls do for each job of an array. It goes on after a failure, and then names what is missing.

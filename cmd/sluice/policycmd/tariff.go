@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 type contractPeriod = *sluicev1.ContractPeriod
@@ -58,6 +59,18 @@ func fetchContractOn(cmd *cobra.Command, a *command.App, site, day string, o *Ap
 	return nil, workload.Errorf(workload.NotFound, "site %q has no tariff", site).Hint("apply a Tariff, and name it in the Site's key tariff")
 }
 
+// meansDocuments reports whether a verb is a synonym of `sluice policy`, as it was before it had the flag.
+func meansDocuments(cmd *cobra.Command, a *command.App, flag string) (bool, error) {
+	if cmd.Flags().Changed(flag) {
+		return false, nil
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return false, err
+	}
+	return cli.UseLegacy(cmd.Context(), c, legacy.TariffDocuments)
+}
+
 func checkDay(flag, day string) error {
 	if _, err := time.Parse(time.DateOnly, day); err != nil {
 		return cli.Usagef("%s needs a day such as 2027-03-01, not %q", flag, day)
@@ -82,6 +95,13 @@ func tariffListCommand(a *command.App) *cobra.Command {
 		Short:   "List each site's power contracts by date",
 		Args:    command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			documents, err := meansDocuments(cmd, a, "site")
+			if err != nil {
+				return err
+			}
+			if documents {
+				return showPolicies(cmd.Context(), a, string(config.KindTariff), cmd.Flags().Changed("output"))
+			}
 			periods, _, err := fetchContracts(cmd.Context(), a, site)
 			if err != nil {
 				return err
@@ -183,6 +203,10 @@ func tariffRemoveCommand(a *command.App) *cobra.Command {
 		Example: "  sluice tariff remove north --on 2027-02-01",
 		Args:    command.Arguments("SITE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			a.ExtendTimeout(cmd, command.SimulationTimeout)              // The timeout must be set before the client first connects.
+			if documents, _ := meansDocuments(cmd, a, "on"); documents { // If the call fails, the missing flag says more.
+				return Apply(cmd.Context(), a, Edit{delete: []string{"Tariff/" + args[0]}}, o, "Delete?")
+			}
 			if err := checkDay("--on", day); err != nil {
 				return err
 			}
@@ -192,7 +216,7 @@ func tariffRemoveCommand(a *command.App) *cobra.Command {
 			}
 			if p.GetKey() == "" {
 				return workload.Errorf(workload.Invalid, "Tariff/%s has no contract of its own on %s, or no other one", p.GetTariff(), day).
-					Hint("sluice tariff list -o wide")
+					Hint("sluice tariff list --site %s -o wide", args[0])
 			}
 			return Apply(cmd.Context(), a, Edit{delete: []string{p.GetKey()}}, o, "Remove the contract?")
 		},

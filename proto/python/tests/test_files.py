@@ -6,6 +6,7 @@ import io
 import json
 import tarfile
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -64,3 +65,14 @@ def test_only_the_jobs_own_file_replaces_an_edit(tmp_path: Path) -> None:
     (tmp_path / "local").write_text("new")
     assert files._is_edited(tmp_path / "job", tmp_path / "local", "true")
     assert not files._is_edited(tmp_path / "job", tmp_path / "local", "false")
+
+
+def test_an_arrays_first_id_means_one_job_while_the_cluster_keeps_that() -> None:
+    client = mock.Mock()
+    client._array.return_value = [mock.Mock(fields={"sweep": "7", "sweep_index": i}) for i in range(2)]
+    client.get.side_effect = [{"kept": [{"text": "", "next": ""}]}, {"kept": []}]
+    with mock.patch.object(files, "_fetch_job") as fetch_job:
+        with pytest.warns(UserWarning, match="narrow-copies"):
+            files.fetch(client, "7", "score", "out")
+        files.fetch(client, "7", "score", "out")
+    assert [call.args[1] for call in fetch_job.call_args_list] == ["7", "7_0", "7_1"]

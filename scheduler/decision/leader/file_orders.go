@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // fileOrders indexes the jobs' claims by node. It follows the changes between views, so no plan reads all jobs.
@@ -53,7 +54,7 @@ func (o *fileOrders) follow(v *state.View) {
 func (o *fileOrders) orderFor(v *state.View, node workload.NodeID) *workload.FilesOrder {
 	o.follow(v)
 	delete(o.changed, node)
-	order := &workload.FilesOrder{}
+	order := &workload.FilesOrder{KeepCheckpoints: v.Keeps(legacy.LastingCheckpoints)}
 	for claim := range o.claims[node] { // The lists are sorted below.
 		if claim.Stopped {
 			order.Stopped = append(order.Stopped, claim.Job)

@@ -36,6 +36,9 @@ func endingAttempts(v *state.View, node state.Node) []workload.AttemptID {
 func course(v *state.View, j state.Job, a state.Attempt, rank int) workload.Course {
 	c := workload.Course{Resume: j.Resume(), Saved: j.Saved(), Freed: a.Freed[rank], Started: a.Up[rank], Suspended: a.Suspended != 0, Paused: time.Duration(a.Paused) * time.Millisecond}
 	c.Legacy = legacyOnNodes(v, j.Spec)
+	if (j.Folder || j.Spec.Run.Setup != "") && v.Keeps(legacy.SharedCache) { // Only these jobs had a cache.
+		c.Legacy = append(c.Legacy, legacy.SharedCache)
+	}
 	addFiles(&c, v, &j, a, a.Devices[rank].Node())
 	c.NoRanks = j.Spec.Run.Code != "" && j.Spec.Gang.Elastic == nil && v.BeganWith(state.FeatureJobFiles)
 	c.Retention = v.Policy.Cluster().KeepCheckpoints

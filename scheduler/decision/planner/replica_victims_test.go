@@ -117,7 +117,7 @@ func TestOnlyALargeGapIsWorthTheStopOfAnEqualJob(t *testing.T) {
 
 func TestAnUpgradedClusterPreemptsOnlyForTheMinimum(t *testing.T) {
 	w := worldOfG1(t, 2)
-	w.s.Upgrade.Last = state.Version13
+	w.s.Upgrade.From = state.Version13
 	w.submit("a", 1, "2", savesOften)
 	w.submit("b", 1, "2", savesOften)
 	w.run()

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 	"github.com/sluice-project/sluice/workload/training"
 )
 
@@ -33,6 +34,9 @@ func (s *State) inheritanceOf(spec workload.Spec) *Inheritance {
 	gone := func(n workload.NodeID) bool { return !s.Nodes.Has(n) || earlier.filesRemovedOn(n) }
 	unsendable := func(n workload.NodeID) bool { return gone(n) || !s.canSendDir(&earlier, n) }
 	in, reported := Inheritance{Job: id}, len(earlier.CopySources()) > 0
+	if reported && s.Keeps(legacy.FromCheckpoint) {
+		return nil
+	}
 	if s.keepsFolder(spec) && (spec.Run.Code != "" || !reported) && !slices.ContainsFunc(earlier.FolderNodes, gone) {
 		in.Folders = earlier.FolderNodes
 	}

@@ -81,21 +81,70 @@ func TestTheLastReleaseDecidesFoldersAndColumns(t *testing.T) {
 		"new, as Preview 4":          {[]int{14}, "behaveAs: preview-4", true, true},
 		"retired":                    {[]int{12, 14}, "retire: [fresh-folders, preview-4-columns]", false, false},
 	} {
-		s := New()
-		for i, version := range c.versions {
-			s.Apply(s.Index+1, Command{Raise: &SchemaRaised{To: version, New: i == 0, Keep: i > 0}})
-		}
-		docs, err := config.Parse("cluster", []byte("kind: Cluster\nname: default\n"+c.keys))
-		if err != nil {
-			t.Fatal(err)
-		}
-		s.Apply(s.Index+1, Command{Policy: &PolicyChanged{Revision: 1, Documents: config.NewSet(docs...)}})
+		s := raisedThrough(t, c.versions, c.keys)
 		if got, want := s.Keeps(legacy.PatientReplicas), name != "new"; got != want {
 			t.Errorf("%s: got patient replicas %t, want %t", name, got, want)
 		}
 		fresh, columns := !s.keepsFolder(workload.Spec{Run: workload.Run{Code: "digest"}}), s.Keeps(legacy.Preview4Columns)
 		if fresh != c.fresh || columns != c.columns {
 			t.Errorf("%s: got fresh folders %t and the old columns %t, want %t and %t", name, fresh, columns, c.fresh, c.columns)
+		}
+	}
+}
+
+// raisedThrough returns a cluster that began with the first version. keys are those of its Cluster document.
+func raisedThrough(t *testing.T, versions []int, keys string) *State {
+	t.Helper()
+	s := New()
+	for i, version := range versions {
+		s.Apply(s.Index+1, Command{Raise: &SchemaRaised{To: version, New: i == 0, Keep: i > 0}})
+	}
+	docs, err := config.Parse("cluster", []byte("kind: Cluster\nname: default\n"+keys))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Apply(s.Index+1, Command{Policy: &PolicyChanged{Revision: 1, Documents: config.NewSet(docs...)}})
+	return s
+}
+
+func TestAClusterOfPreview6NeverGetsBackWhatThatDropped(t *testing.T) {
+	for name, c := range map[string]struct {
+		versions []int
+		keys     string
+		want     bool
+	}{
+		"Preview 5 before the raise": {[]int{13}, "", true},
+		"from Preview 5":             {[]int{13, 15}, "", true},
+		"through Preview 5":          {[]int{12, 13, 15}, "", true},
+		"finalised by Preview 6":     {[]int{13, 14}, "", false},
+		"through Preview 6":          {[]int{13, 14, 15}, "", false},
+		"Preview 6 with behaveAs":    {[]int{14, 15}, "behaveAs: preview-5", false},
+		"new":                        {[]int{15}, "", false},
+		"new, as Preview 5":          {[]int{15}, "behaveAs: preview-5", true},
+		"new, as Preview 6":          {[]int{15}, "behaveAs: preview-6", false},
+	} {
+		for _, b := range []legacy.Behaviour{
+			legacy.NarrowCopies, legacy.SharedCache, legacy.FromCheckpoint, legacy.LastingCheckpoints, legacy.TariffDocuments,
+		} {
+			if got := raisedThrough(t, c.versions, c.keys).View().Keeps(b); got != c.want {
+				t.Errorf("%s: got %s %t, want %t", name, b, got, c.want)
+			}
+			if raisedThrough(t, c.versions, c.keys+"\nretire: ["+string(b)+"]").Keeps(b) {
+				t.Errorf("%s: got %s, want it retired", name, b)
+			}
+		}
+	}
+}
+
+func TestAJobOfPreview5ContinuesACheckpointInANewFolder(t *testing.T) {
+	for keys, want := range map[string]bool{"": true, "behaveAs: preview-5": false} {
+		s := raisedThrough(t, []int{SchemaVersion}, keys)
+		s.putNode(Node{ID: "a"})
+		saved := Attempt{Number: 1, Phase: workload.Exited, Devices: onA, Saves: []Save{{Path: "p"}}}
+		s.putJob(Job{ID: 1, Folder: true, FolderNodes: []workload.NodeID{"a"}, Attempts: []Attempt{saved}})
+		next := workload.Spec{Run: workload.Run{Code: "digest"}, Checkpoint: workload.Checkpoint{From: "1"}}
+		if got := s.inheritanceOf(next) != nil; got != want {
+			t.Errorf("%q: got the earlier folder %t, want %t", keys, got, want)
 		}
 	}
 }

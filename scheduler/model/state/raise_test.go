@@ -22,8 +22,15 @@ func TestARaiseFromVersion13KeepsTheClustersDefaultsAndAgents(t *testing.T) {
 }
 
 func TestOlderServersGetNoReleaseThatTheyDoNotKnow(t *testing.T) {
-	for release, want := range map[string]int{"preview-4": Version13, "preview-5": Version14} {
+	for release, want := range map[string]int{"preview-4": Version13, "preview-5": Version14, "preview-6": Version15} {
 		doc := config.Document{Kind: config.KindCluster, Name: config.ClusterName, Cluster: &config.Cluster{BehaveAs: release}}
 		expect.Equal(t, release, Command{Policy: &PolicyChanged{Documents: config.NewSet(doc)}}.Needs(), want)
+	}
+}
+
+func TestOlderServersGetNoBehaviourThatTheyDoNotKnow(t *testing.T) {
+	for name, want := range map[string]int{"all": 12, "no-trials": 12, "fresh-folders": 14, "patient-replicas": 14, "shared-cache": 15} {
+		doc := config.Document{Kind: config.KindCluster, Name: config.ClusterName, Cluster: &config.Cluster{Retire: []string{name}}}
+		expect.Equal(t, name, Command{Policy: &PolicyChanged{Documents: config.NewSet(doc)}}.Needs(), want)
 	}
 }

@@ -43,8 +43,10 @@ func (c Command) Needs() int {
 	}
 	tagged := newestOfCommand()(reflect.ValueOf(c))
 	// No tag covers a new value of an old field, which older servers refuse.
-	if c.Policy != nil && c.Policy.puts(namesNewBehaviours) {
-		return max(tagged, Version14)
+	for version := SchemaVersion; c.Policy != nil && version >= Version14; version-- {
+		if c.Policy.puts(func(policy *config.Set) bool { return namesLegacySince(policy, version) }) {
+			return max(tagged, version)
+		}
 	}
 	if c.Policy != nil && c.Policy.puts((*config.Set).NamesStratum2) {
 		return max(tagged, Version13)
@@ -72,12 +74,11 @@ func (c *PolicyChanged) puts(test func(*config.Set) bool) bool {
 	return test(c.Documents) || (c.Delta != nil && test(config.NewSet(c.Delta.Put...)))
 }
 
-// namesNewBehaviours reports whether the Cluster names a release or a behaviour that came with version 14.
-func namesNewBehaviours(policy *config.Set) bool {
+// namesLegacySince reports whether the Cluster names a release or a behaviour whose name came with a version.
+func namesLegacySince(policy *config.Set, version int) bool {
 	c := policy.Cluster()
-	added := []legacy.Behaviour{legacy.FreshFolders, legacy.Preview4Columns, legacy.PatientReplicas}
-	retires := slices.ContainsFunc(added, func(b legacy.Behaviour) bool { return slices.Contains(c.Retire, string(b)) })
-	return retires || releases[c.BehaveAs] == Version13
+	retires := slices.ContainsFunc(c.Retire, func(name string) bool { return legacy.Behaviour(name).Since() == version })
+	return retires || releases[c.BehaveAs] == version-1
 }
 
 // newKind reports a kind of command that version 4 lacks.
@@ -177,6 +178,9 @@ func (s *State) applyRaise(c SchemaRaised) Result {
 	}
 	if c.Keep && !s.Has(FeatureLastRelease) && FeatureLastRelease.In(c.To) {
 		s.Upgrade.Last = s.Agreed()
+	}
+	if c.Keep && s.Has(FeatureLastRelease) && c.To > s.Schema {
+		s.Upgrade.Later = append(slices.Clip(s.Upgrade.Later), s.Schema)
 	}
 	if c.Keep && !s.Has(FeatureNodeIdentity) && FeatureNodeIdentity.In(c.To) {
 		for _, id := range s.NodeIDs() {

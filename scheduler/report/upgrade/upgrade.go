@@ -29,6 +29,12 @@ func JobUses(spec workload.Spec, b legacy.Behaviour) bool {
 	if spec.Replica != nil {
 		return false
 	}
+	switch b {
+	case legacy.FromCheckpoint:
+		return spec.Checkpoint.From != ""
+	case legacy.SharedCache:
+		return namesCache(spec.Run.Setup) || slices.ContainsFunc(spec.Run.Command, namesCache)
+	}
 	if spec.Run.Code != "" {
 		return b == legacy.FreshFolders && spec.Run.Setup == "" && spec.Checkpoint.From == ""
 	}
@@ -46,6 +52,10 @@ func JobUses(spec workload.Spec, b legacy.Behaviour) bool {
 		return strings.Contains(text, "torch") && torchrun.MatchString(text) && !processCount.MatchString(text)
 	}
 	return false
+}
+
+func namesCache(text string) bool {
+	return strings.Contains(text, "XDG_CACHE_HOME") || strings.Contains(text, "/.cache")
 }
 
 // hasBackgroundStep reports whether a script starts a step beside others, without --overlap.
@@ -151,6 +161,7 @@ func jobs(v *state.View, b legacy.Behaviour) iter.Seq[string] {
 		for _, id := range slices.Backward(ids[max(len(ids)-maxJobs, 0):]) {
 			j := v.Jobs.Ref(id)
 			uses := JobUses(j.Spec, b) || (b == legacy.AllAttempts && repeatedOutOfMemory(j))
+			uses = uses || (b == legacy.LastingCheckpoints && j.Phase.Final() && len(j.CheckpointNodes) > 0)
 			if uses && !yield("job "+id.String()) {
 				return
 			}

@@ -42,7 +42,7 @@ def fetch(
     Each job of an array gets the folder ID_INDEX in the destination.
     """
     array = client._array(job, client.status(job))
-    if len(array) < 2:
+    if len(array) < 2 or _use_legacy(client, "narrow-copies"):
         return _fetch_job(client, job, path, destination, node, checkpoint)
     missing: dict[str, Error] = {}
     for status in array:
@@ -54,6 +54,14 @@ def fetch(
     if first := next(iter(missing.values()), None):
         raise Error(first.kind, f"the copy lacks the jobs {', '.join(missing)}: {first.text}", first.next)
     return Path(destination)
+
+
+def _use_legacy(client: Client, behaviour: str) -> bool:
+    """Reports whether the cluster keeps an earlier release's behaviour, and warns if it does."""
+    kept = client.get("legacy", use=behaviour)["kept"]
+    for entry in kept:
+        warnings.warn(f"deprecated ({behaviour}): {entry['text']}; {entry['next']}", stacklevel=1)
+    return bool(kept)
 
 
 def _fetch_job(
