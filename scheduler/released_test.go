@@ -100,8 +100,12 @@ func releasedDataOpens(t *testing.T, release released.Release) {
 		jobs = append(jobs, string(j.Spec.Name))
 	}
 	slices.Sort(jobs)
-	if !slices.Equal(jobs, []string{"held", "kept", "small-sweep", "train-moons"}) {
-		t.Errorf("jobs: %q", jobs)
+	want := []string{"held", "kept", "small-sweep", "train-moons"}
+	if release.Commands >= state.Version14 { // The demo has one more job.
+		want = slices.Insert(want, 3, "tables")
+	}
+	if !slices.Equal(jobs, want) {
+		t.Errorf("jobs: got %q, want %q", jobs, want)
 	}
 	if o, ok := v.Policy.Get(config.Key{Kind: config.KindOverride, Name: "device-a01-0"}); !ok || o.Override.Reason != "its fan is changed" {
 		t.Errorf("the order to park a device: %+v", o)
