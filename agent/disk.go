@@ -46,11 +46,12 @@ func (a *Agent) pruneLoop(ctx context.Context) {
 		case live = <-jobs:
 		}
 		began := time.Now()
-		_, full := a.runner.DiskReserve()
+		disk := a.runner.Disk()
+		full := disk.Free < disk.JobFloor()
 		since := began.Sub(pruned)
 		urgent := full && !wasFull
 		wasFull = full
-		wanted := since >= pruneEvery || a.stored.stale.Load()
+		wanted := since >= pruneEvery || a.stored.stale.Load() || a.runner.ShortageChanged()
 		due := since >= pause && (wanted || a.runner.DiskAtRisk(began, live))
 		if !urgent && !due {
 			continue
@@ -109,7 +110,7 @@ func (a *Agent) plansToKeepReserve() bool {
 func (a *Agent) makeRoom(ctx context.Context, jobs []runner.DiskJob) map[string]runner.Excess {
 	a.runner.TrimInputs(time.Now())
 	keep := slices.ContainsFunc(jobs, func(job runner.DiskJob) bool { return job.Limit.KeepReserve })
-	if reserve, full := a.runner.DiskReserve(); full && keep {
+	if disk := a.runner.Disk(); disk.Free < disk.JobFloor() && keep {
 		folder := a.codeFolder()
 		for _, info := range folder.List() {
 			if time.Since(info.ModTime()) > codeStartWindow {
@@ -117,7 +118,7 @@ func (a *Agent) makeRoom(ctx context.Context, jobs []runner.DiskJob) map[string]
 			}
 		}
 		images := a.runner.Images(oci.Login{})
-		images.Floor = reserve
+		images.Floor = disk.Reserve()
 		if used := a.imagesInUse(ctx); ctx.Err() == nil {
 			images.RemoveIdle(used)
 		}

@@ -33,7 +33,7 @@ func (a *Agent) fetch(e reconcile.Fetch) {
 	login, unknown := a.loginFor(e)
 	puller := oci.Puller{Store: a.runner.Images(login), Used: func() []string { return a.imagesInUse(ctx) }}
 	if a.plansToKeepReserve() {
-		puller.Store.Floor, _ = a.runner.DiskReserve()
+		puller.Store.Floor = a.runner.Disk().PressureFloor()
 	}
 	a.wg.Go(func() {
 		defer cancel()

@@ -21,9 +21,23 @@ type FilesOrder struct {
 // FilesReport is a node's count of the files on its disk.
 type FilesReport struct {
 	Jobs []JobFiles `json:"jobs,omitempty"`
-	// Complete says that the node has no other jobs' files, and that Shares is set.
-	Complete bool        `json:"complete,omitempty"`
-	Shares   []DiskShare `json:"shares,omitempty"`
+	// Complete says that the node has no other jobs' files, and that the fields below are set.
+	Complete bool         `json:"complete,omitempty"`
+	Shares   []DiskShare  `json:"shares,omitempty"`
+	Shortage DiskShortage `json:"shortage,omitzero"`
+}
+
+// DiskShortage says how a node's disk lacks room. It is zero if it does not.
+type DiskShortage struct {
+	Disk
+	Pressure bool `json:"pressure,omitempty"`
+	// FetchNeeds is the free room for which the fetch of an input waits, or 0.
+	FetchNeeds int64 `json:"fetch_needs,omitempty"`
+}
+
+// SameNeeds compares two shortages without their free room, which changes all the time.
+func (s DiskShortage) SameNeeds(other DiskShortage) bool {
+	return s.Pressure == other.Pressure && s.FetchNeeds == other.FetchNeeds
 }
 
 // JobFiles is the size of a job's folder and local checkpoints on one node.

@@ -4,14 +4,16 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/workload"
 )
 
 // disk describes the file system of the runs, in bytes. Files can run out before bytes do, so each
 // file counts for at least perFile.
 type disk struct {
-	size, free int64
-	perFile    int64
-	device     uint64
+	workload.Disk
+	perFile int64
+	device  uint64
 }
 
 // statDisk describes the file system of the runs. It returns the zero value if it cannot.
@@ -25,36 +27,20 @@ func (r *Runner) statDisk() disk {
 	if statfs(dir, &fs) != nil || unix.Stat(dir, &st) != nil {
 		return disk{}
 	}
-	d := disk{size: int64(fs.Blocks) * int64(fs.Bsize), free: int64(fs.Bavail) * int64(fs.Bsize), device: st.Dev}
-	if fs.Files > 0 {
-		d.perFile = d.size / int64(fs.Files)
-	}
-	if d.perFile > 0 {
-		d.free = min(d.free, int64(fs.Ffree)*d.perFile)
-	}
-	return d
+	bytes := workload.Disk{Size: int64(fs.Blocks) * int64(fs.Bsize), Free: int64(fs.Bavail) * int64(fs.Bsize)}
+	return disk{Disk: bytes.WithInodes(fs.Files, fs.Ffree), perFile: bytes.BytesPerInode(fs.Files), device: st.Dev}
 }
 
-// reserve is the room below which ended runs go early: 5 % of the disk, between 1 and 50 GiB, but
-// at most a fifth of a small disk.
-func (d disk) reserve() int64 { return min(max(d.size/20, 1<<30), 50<<30, d.size/5) }
-
-// lastReserve is the room below which caches go, and then running jobs.
-func (d disk) lastReserve() int64 { return d.reserve() / 2 }
-
-// urgentLack is what the last reserve lacks once half of it is gone, and else 0. Stopped jobs then lose their newest files.
+// urgentLack is what the disk lacks to its JobFloor once it is below its TrimFloor, and else 0.
 func (d disk) urgentLack() int64 {
-	if d.free >= d.lastReserve()/2 {
+	if d.Free >= d.TrimFloor() {
 		return 0
 	}
-	return d.lastReserve() - d.free
+	return d.JobFloor() - d.Free
 }
 
 // UrgentLack returns the bytes that must go so that the disk does not fill for all tenants.
 func (r *Runner) UrgentLack() int64 { return r.statDisk().urgentLack() }
-
-// logFloor is the room below which logs stop. They go on for longer than any job may fill the disk.
-func (d disk) logFloor() int64 { return min(d.reserve()/4, 256<<20) }
 
 // usage returns the room that a directory takes in all, and the part below its subdirectories. It
 // follows no link, stays on the disk, and passes over what it cannot read.
@@ -94,8 +80,22 @@ func (d disk) usageAt(parent int, name string, depth int) (all, below int64) {
 	return all, below
 }
 
-// DiskReserve returns the room that the node tries to keep free, and whether less than half of it is left.
-func (r *Runner) DiskReserve() (reserve int64, nearlyFull bool) {
-	d := r.statDisk()
-	return d.reserve(), d.free < d.lastReserve()
+// Disk describes the file system of the runs.
+func (r *Runner) Disk() workload.Disk { return r.statDisk().Disk }
+
+// shortage counts idle inputs as free, as they go first.
+func (r *Runner) shortage() workload.DiskShortage {
+	d, before := r.Disk(), r.FilesReport().Shortage.Pressure
+	s := workload.DiskShortage{FetchNeeds: r.inputs.fetchNeeds()}
+	if d.UnderPressure(before) {
+		trimmed := workload.Disk{Size: d.Size, Free: d.Free + r.idleInputBytes()}
+		s.Pressure = trimmed.UnderPressure(before)
+	}
+	if s.Pressure || s.FetchNeeds > 0 {
+		s.Disk = d
+	}
+	return s
 }
+
+// ShortageChanged reports whether the next Prune has news about a lack of room.
+func (r *Runner) ShortageChanged() bool { return !r.shortage().SameNeeds(r.FilesReport().Shortage) }

@@ -98,10 +98,10 @@ func (r *Runner) DiskAtRisk(now time.Time, jobs []DiskJob) bool {
 		grown[string(job.Tenant)] += job.Grown
 	}
 	for tenant, l := range s.limits { // Any tenant will do, so order does not matter.
-		limit, most := l.On(d.size), d.size-d.free
+		limit, most := l.On(d.Size), d.Size-d.Free
 		level := workload.DiskWarningLevel(limit)
 		if held := s.held[tenant]; now.Sub(s.at) < measurementTTL {
-			most = min(most, workload.AddClamped(held, max(s.free-d.free, grown[tenant])))
+			most = min(most, workload.AddClamped(held, max(s.free-d.Free, grown[tenant])))
 			if held > level {
 				level = max(limit, held)
 			}
@@ -110,7 +110,7 @@ func (r *Runner) DiskAtRisk(now time.Time, jobs []DiskJob) bool {
 			return true
 		}
 	}
-	return d.free < d.lastReserve()
+	return d.Free < d.JobFloor()
 }
 
 // JobBytes counts the files of one job.
@@ -134,7 +134,7 @@ func (r *Runner) measure(d disk, now time.Time, jobs []DiskJob) diskCount {
 	c := diskCount{held: map[string]holding{}, sizes: map[JobKey]int64{}, caches: map[string]int64{}}
 	r.shares.mu.Lock()
 	for tenant, l := range r.shares.limits { // The loop fills a map, so order does not matter.
-		c.held[tenant] = holding{limit: l.On(d.size), keepReserve: l.KeepReserve}
+		c.held[tenant] = holding{limit: l.On(d.Size), keepReserve: l.KeepReserve}
 	}
 	r.shares.mu.Unlock()
 	stored := r.idleFolders(now, jobs)
@@ -232,7 +232,7 @@ func (s *diskShares) rebase(d disk, c diskCount, end map[string]Excess) {
 	s.last, s.base = c, map[string]int64{}
 	ends := func(job jobUsage) bool { return end[job.id].Bytes > 0 }
 	for _, h := range c.held { // The loop fills a map, so order does not matter.
-		hasRoom := (h.limit == 0 || h.bytes <= h.limit) && d.free >= d.lastReserve()
+		hasRoom := (h.limit == 0 || h.bytes <= h.limit) && d.Free >= d.JobFloor()
 		settled := hasRoom || slices.ContainsFunc(h.jobs, ends)
 		for _, job := range h.jobs {
 			s.base[job.id] = job.bytes
@@ -261,7 +261,7 @@ func jobsToEnd(d disk, held map[string]holding, totals map[string]int64) map[str
 			h.endGrowing(end, Excess{Bytes: h.bytes - h.limit, Note: note})
 		}
 	}
-	lack := d.lastReserve() - d.free
+	lack := d.JobFloor() - d.Free
 	if lack <= 0 || len(end) > 0 || len(tenants) == 0 {
 		return end
 	}
@@ -269,7 +269,7 @@ func jobsToEnd(d disk, held map[string]holding, totals map[string]int64) map[str
 	for _, tenant := range tenants {
 		h := held[tenant]
 		// If even this tenant holds little, something else fills the disk, and that is the node's fault.
-		if !h.keepReserve || h.bytes < d.lastReserve() {
+		if !h.keepReserve || h.bytes < d.JobFloor() {
 			break
 		}
 		note := fmt.Sprintf("the node's disk was nearly full, and tenant %s held %s of it%s", tenant, workload.FormatBytes(h.bytes), h.ofCheckpoints())

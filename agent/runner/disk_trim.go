@@ -49,7 +49,7 @@ func (r *Runner) trimStopped(d disk, held map[string]holding) {
 			top = held[tenant]
 		}
 	}
-	if top.bytes < d.lastReserve() {
+	if top.bytes < d.JobFloor() {
 		return
 	}
 	for _, key := range top.stopped {

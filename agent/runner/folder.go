@@ -205,8 +205,8 @@ func (f Folder) Receive(attempt int, archive io.Reader, limit workload.DiskLimit
 // Room returns the most bytes that one copy may bring to this node.
 func (r *Runner) Room(limit workload.DiskLimit) int64 {
 	d := r.statDisk()
-	room := d.free - d.lastReserve()
-	if most := limit.On(d.size); most > 0 {
+	room := d.Free - d.JobFloor()
+	if most := limit.On(d.Size); most > 0 {
 		room = min(room, most)
 	}
 	return max(room, 1)

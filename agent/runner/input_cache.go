@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -36,6 +37,19 @@ type inputCache struct {
 	wanted map[workload.InputKey]bool
 	// arriving holds the expected bytes of each fetch.
 	arriving map[workload.InputKey]int64
+	// refused holds the free room for which each refused fetch waits.
+	refused map[workload.InputKey]int64
+}
+
+// fetchNeeds returns the least free room with which a refused fetch could begin, or 0.
+func (c *inputCache) fetchNeeds() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.refused, func(key workload.InputKey, _ int64) bool { return !c.wanted[key] })
+	if len(c.refused) == 0 {
+		return 0
+	}
+	return slices.Min(slices.Collect(maps.Values(c.refused)))
 }
 
 type cachedInput struct {
@@ -106,11 +120,24 @@ func (r *Runner) TrimInputs(now time.Time) {
 	for _, evenWanted := range []bool{false, true} {
 		for _, e := range r.inputsByAge() {
 			old := !evenWanted && now.Sub(e.used) > r.config.KeepEnded
-			if d := r.statDisk(); old || d.free < d.reserve() {
+			if d := r.statDisk(); old || d.Free < d.Reserve() {
 				r.evict(e.key, evenWanted)
 			}
 		}
 	}
+}
+
+// idleInputBytes sums the entries that no job needs.
+func (r *Runner) idleInputBytes() (bytes int64) {
+	entries := r.inputsByAge()
+	r.inputs.mu.Lock()
+	defer r.inputs.mu.Unlock()
+	for _, e := range entries {
+		if r.inputs.evictable(e.key, false) {
+			bytes += e.bytes
+		}
+	}
+	return bytes
 }
 
 // stagingPrefix tells this process's unfinished entries from those that a crash has left.
@@ -127,7 +154,7 @@ func (r *Runner) discardInputs(tenant workload.TenantName) (err error) {
 }
 
 // inputRoom is what fetches may take of the disk. They stop well before the node removes any job's files.
-func (d disk) inputRoom() int64 { return d.free - d.reserve() - d.lastReserve() }
+func (d disk) inputRoom() int64 { return d.Free - d.FetchFloor() }
 
 var errNoInputRoom = workload.Errorf(workload.Exhausted, "the node's disk has no room for it")
 
@@ -150,7 +177,7 @@ func (r *Runner) chooseEvictions(in workload.Input, limit workload.DiskLimit) (v
 			held += e.bytes
 		}
 	}
-	share := cmp.Or(limit.On(d.size), math.MaxInt64)
+	share := cmp.Or(limit.On(d.Size), math.MaxInt64)
 	crowded := func() bool { return lack > 0 || len(entries)-len(victims) >= workload.MaxCached }
 	for _, e := range entries {
 		own := e.key.Tenant() == in.Tenant
@@ -163,8 +190,12 @@ func (r *Runner) chooseEvictions(in workload.Input, limit workload.DiskLimit) (v
 			held -= e.bytes
 		}
 	}
+	delete(c.refused, in.Key())
 	if held > share {
 		return nil, workload.Errorf(workload.Exhausted, "the tenant's inputs on this node would exceed its limits.disk of %s", workload.FormatBytes(share))
+	}
+	if lack > 0 && len(c.arriving) == 0 { // A running fetch counts in full, although a part of it has taken its room.
+		c.refused[in.Key()] = d.Free + lack + in.Tree.Bytes/10 // Files take more than their archive.
 	}
 	if crowded() {
 		return nil, errNoInputRoom
@@ -234,13 +265,18 @@ func (r *Runner) unpackInput(dir string, in workload.Input, archive io.Reader) e
 type roomReader struct {
 	io.Reader
 	runner *Runner
-	reads  int
+	// unchecked estimates what the disk has taken since the last check.
+	unchecked int
 }
 
 func (r *roomReader) Read(p []byte) (int, error) {
-	const checkEvery = 64
-	if r.reads++; r.reads%checkEvery == 0 && r.runner.statDisk().inputRoom() < 0 {
-		return 0, errNoInputRoom
+	const checkEvery, minReadCost = 1 << 20, 16 << 10
+	r.unchecked += max(len(p), minReadCost)
+	if r.unchecked >= checkEvery {
+		r.unchecked = 0
+		if r.runner.statDisk().inputRoom() < 0 {
+			return 0, errNoInputRoom
+		}
 	}
 	return r.Reader.Read(p)
 }

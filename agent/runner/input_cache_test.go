@@ -39,6 +39,12 @@ func TestTheCacheEvictsOnlyIdleInputs(t *testing.T) {
 	if err := r.AddInput(workload.Input{Tree: workload.Tree{Bytes: 45 << 30}}, workload.DiskLimit{}, nil); !errors.Is(err, errNoInputRoom) {
 		t.Errorf("a set that would take the reserve: got %v, want %v", err, errNoInputRoom)
 	}
+	large := workload.Input{Tree: workload.Tree{Bytes: 50 << 30, Content: "large"}}
+	r.KeepInputs(map[workload.InputKey]bool{"used": true}, map[workload.InputKey]bool{"wanted": true, large.Key(): true})
+	err = r.AddInput(large, workload.DiskLimit{}, nil)
+	if got, want := r.shortage().FetchNeeds, r.Disk().FetchFloor()+55<<30; got != want {
+		t.Errorf("the room that a refused fetch needs (%v): got %d, want %d", err, got, want)
+	}
 	check("after a refusal", "idle", "used", "wanted")
 	r.TrimInputs(time.Now())
 	check("after a long time", "used", "wanted")

@@ -95,12 +95,12 @@ func (r *Runner) Prune(now time.Time, jobs ...DiskJob) map[string]Excess {
 	r.shares.pruning.Lock()
 	defer r.shares.pruning.Unlock()
 	d := r.statDisk()
-	tight := r.DiskAtRisk(now, jobs) || d.free < d.reserve()
+	tight := r.DiskAtRisk(now, jobs) || d.Free < d.Reserve()
 	before := now.Add(-r.config.KeepEnded)
 	survey := func() (diskCount, removals) {
 		count := r.measure(d, now, jobs)
 		ended := r.endedRuns(tight || len(count.held) > 0)
-		return count, planRemovals(append(ended, count.spare...), count.held, before, d.reserve()-d.free)
+		return count, planRemovals(append(ended, count.spare...), count.held, before, d.Reserve()-d.Free)
 	}
 	count, plan := survey()
 	if r.emptyCaches(now, count.held, plan.losesFiles) {
@@ -133,8 +133,9 @@ func (r *Runner) Prune(now time.Time, jobs ...DiskJob) map[string]Excess {
 	r.trimStopped(d, count.held)
 	after := r.statDisk()
 	report := count.report(after, plan.totals, r.claims.save(r.config.Data, count.sizes))
+	report.Shortage = r.shortage()
 	// What others wrote during the measurement still has to count as growth.
-	r.shares.remember(now, d.free+plan.freed, plan.totals, report)
+	r.shares.remember(now, d.Free+plan.freed, plan.totals, report)
 	end := jobsToEnd(after, count.held, plan.totals)
 	r.shares.rebase(after, count, end)
 	return end

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/workload"
 )
 
 const mib = 1 << 20
@@ -86,7 +88,7 @@ func TestWhichJobsEndForTheDisk(t *testing.T) {
 	jobs := func() []jobUsage {
 		return []jobUsage{{"idle", 100, 100}, {"large", 300 * mib, 300 * mib}, {"medium", 200 * mib, 200 * mib}}
 	}
-	const roomy, full = 400 * mib, mib // The last reserve of this disk is 100 MiB.
+	const roomy, full = 400 * mib, mib // The JobFloor of this disk is 100 MiB.
 	for _, tt := range []struct {
 		name string
 		free int64
@@ -102,7 +104,8 @@ func TestWhichJobsEndForTheDisk(t *testing.T) {
 		{"something else fills the disk", full, holding{keepReserve: true, bytes: 60 * mib, jobs: []jobUsage{{"modest", 60 * mib, 60 * mib}}}, nil},
 	} {
 		blue := holding{keepReserve: true, bytes: 50 * mib, jobs: []jobUsage{{"blue", 50 * mib, 50 * mib}}}
-		end := jobsToEnd(disk{size: 1000 * mib, free: tt.free}, map[string]holding{"red": tt.red, "blue": blue}, map[string]int64{"red": tt.red.bytes, "blue": blue.bytes})
+		d := disk{Disk: workload.Disk{Size: 1000 * mib, Free: tt.free}}
+		end := jobsToEnd(d, map[string]holding{"red": tt.red, "blue": blue}, map[string]int64{"red": tt.red.bytes, "blue": blue.bytes})
 		if got := slices.Sorted(maps.Keys(end)); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
 		}

@@ -193,9 +193,10 @@ func New(config Config) (*Runner, error) {
 		return nil, workload.Errorf(workload.Unavailable, "cannot read the boot id: %w", err)
 	}
 	r := &Runner{config: config, boot: boot, ends: make(chan Ended, 256), startSlots: newStartSlots(), watched: map[string]*shim.Client{}, surveyed: make(chan struct{})}
-	r.config.Logs.Floor = cmp.Or(config.Logs.Floor, r.statDisk().logFloor())
+	r.config.Logs.Floor = cmp.Or(config.Logs.Floor, r.statDisk().LogFloor())
 	r.shares.began = time.Now()
 	r.inputs.arriving = map[workload.InputKey]int64{}
+	r.inputs.refused = map[workload.InputKey]int64{}
 	r.claims.load(config.Data)
 	if config.Available != nil {
 		r.available = *config.Available

@@ -210,7 +210,7 @@ func (c diskCount) report(d disk, totals map[string]int64, notes map[JobKey]file
 		for _, bytes := range h.caches { // Order does not matter for a sum.
 			share.Needed -= bytes
 		}
-		fillsDisk := h.keepReserve && d.free < d.reserve() && share.Needed >= d.lastReserve() && (d.free < d.lastReserve() || len(h.stopped) > 0)
+		fillsDisk := h.keepReserve && d.Free < d.Reserve() && share.Needed >= d.JobFloor() && (d.Free < d.JobFloor() || len(h.stopped) > 0)
 		share.Full = fillsDisk || (h.limit > 0 && share.Needed >= h.limit)
 		if tenant != "" && share.Bytes > 0 {
 			report.Shares = append(report.Shares, share)

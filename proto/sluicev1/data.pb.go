@@ -31,7 +31,8 @@ type DataSet struct {
 	State         string                 `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"` // newest, older, unfinished or damaged
 	Owner         string                 `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
 	UploadedMs    int64                  `protobuf:"varint,7,opt,name=uploaded_ms,json=uploadedMs,proto3" json:"uploaded_ms,omitempty"`
-	Bucket        bool                   `protobuf:"varint,8,opt,name=bucket,proto3" json:"bucket,omitempty"` // false: it lies on the servers
+	Bucket        bool                   `protobuf:"varint,8,opt,name=bucket,proto3" json:"bucket,omitempty"`    // false: it lies on the servers
+	Replaces      string                 `protobuf:"bytes,9,opt,name=replaces,proto3" json:"replaces,omitempty"` // only from FinishUpload: the version that was the newest before, if it is another
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -120,6 +121,13 @@ func (x *DataSet) GetBucket() bool {
 		return x.Bucket
 	}
 	return false
+}
+
+func (x *DataSet) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
+	}
+	return ""
 }
 
 type ListDataSetsRequest struct {
@@ -365,11 +373,12 @@ func (x *DeleteDataSetRequest) GetUnfinished() bool {
 
 type OpenUploadRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`      // of the data set
-	Tenant        string                 `protobuf:"bytes,2,opt,name=tenant,proto3" json:"tenant,omitempty"`  // default: the caller's only one
-	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`   // the size of the files, so that a set beyond the share is refused at once
-	Dir           string                 `protobuf:"bytes,4,opt,name=dir,proto3" json:"dir,omitempty"`        // only a node sets it, from its order
-	Upload        uint64                 `protobuf:"varint,5,opt,name=upload,proto3" json:"upload,omitempty"` // likewise
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                      // of the data set
+	Tenant        string                 `protobuf:"bytes,2,opt,name=tenant,proto3" json:"tenant,omitempty"`                                  // default: the caller's only one
+	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`                                   // the size of the files, so that a set beyond the share is refused at once
+	Dir           string                 `protobuf:"bytes,4,opt,name=dir,proto3" json:"dir,omitempty"`                                        // only a node sets it, from its order
+	Upload        uint64                 `protobuf:"varint,5,opt,name=upload,proto3" json:"upload,omitempty"`                                 // likewise
+	MissingBytes  int64                  `protobuf:"varint,6,opt,name=missing_bytes,json=missingBytes,proto3" json:"missing_bytes,omitempty"` // the size of the pieces to send, after an answer with count_first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -439,13 +448,22 @@ func (x *OpenUploadRequest) GetUpload() uint64 {
 	return 0
 }
 
+func (x *OpenUploadRequest) GetMissingBytes() int64 {
+	if x != nil {
+		return x.MissingBytes
+	}
+	return 0
+}
+
 type OpenUploadResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Dir    string                 `protobuf:"bytes,1,opt,name=dir,proto3" json:"dir,omitempty"` // dir and upload name the upload in the other calls
 	Upload uint64                 `protobuf:"varint,2,opt,name=upload,proto3" json:"upload,omitempty"`
 	Bucket bool                   `protobuf:"varint,3,opt,name=bucket,proto3" json:"bucket,omitempty"` // true: use LinkPiece; false: send the pieces to a server
 	// The pieces that the store has, as a manifest. Each takes 44 bytes: its upload (8), size (4) and SHA-256 (32), big-endian.
-	Stored        []byte `protobuf:"bytes,4,opt,name=stored,proto3" json:"stored,omitempty"`
+	Stored []byte `protobuf:"bytes,4,opt,name=stored,proto3" json:"stored,omitempty"`
+	// The upload may need the place of older versions. Open it again with missing_bytes, so that none goes in vain.
+	CountFirst    bool `protobuf:"varint,5,opt,name=count_first,json=countFirst,proto3" json:"count_first,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -508,6 +526,101 @@ func (x *OpenUploadResponse) GetStored() []byte {
 	return nil
 }
 
+func (x *OpenUploadResponse) GetCountFirst() bool {
+	if x != nil {
+		return x.CountFirst
+	}
+	return false
+}
+
+type CheckRoomRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bytes         int64                  `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckRoomRequest) Reset() {
+	*x = CheckRoomRequest{}
+	mi := &file_sluice_v1_data_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckRoomRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckRoomRequest) ProtoMessage() {}
+
+func (x *CheckRoomRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_data_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckRoomRequest.ProtoReflect.Descriptor instead.
+func (*CheckRoomRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *CheckRoomRequest) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+type CheckRoomResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RoomBytes     int64                  `protobuf:"varint,1,opt,name=room_bytes,json=roomBytes,proto3" json:"room_bytes,omitempty"` // what fits without a deletion
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckRoomResponse) Reset() {
+	*x = CheckRoomResponse{}
+	mi := &file_sluice_v1_data_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckRoomResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckRoomResponse) ProtoMessage() {}
+
+func (x *CheckRoomResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_data_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckRoomResponse.ProtoReflect.Descriptor instead.
+func (*CheckRoomResponse) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *CheckRoomResponse) GetRoomBytes() int64 {
+	if x != nil {
+		return x.RoomBytes
+	}
+	return 0
+}
+
 type PieceRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Dir           string                 `protobuf:"bytes,1,opt,name=dir,proto3" json:"dir,omitempty"`
@@ -521,7 +634,7 @@ type PieceRequest struct {
 
 func (x *PieceRequest) Reset() {
 	*x = PieceRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[7]
+	mi := &file_sluice_v1_data_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -533,7 +646,7 @@ func (x *PieceRequest) String() string {
 func (*PieceRequest) ProtoMessage() {}
 
 func (x *PieceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[7]
+	mi := &file_sluice_v1_data_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -546,7 +659,7 @@ func (x *PieceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PieceRequest.ProtoReflect.Descriptor instead.
 func (*PieceRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PieceRequest) GetDir() string {
@@ -593,7 +706,7 @@ type PieceLink struct {
 
 func (x *PieceLink) Reset() {
 	*x = PieceLink{}
-	mi := &file_sluice_v1_data_proto_msgTypes[8]
+	mi := &file_sluice_v1_data_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -605,7 +718,7 @@ func (x *PieceLink) String() string {
 func (*PieceLink) ProtoMessage() {}
 
 func (x *PieceLink) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[8]
+	mi := &file_sluice_v1_data_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -618,7 +731,7 @@ func (x *PieceLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PieceLink.ProtoReflect.Descriptor instead.
 func (*PieceLink) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PieceLink) GetUrl() string {
@@ -639,7 +752,7 @@ type PieceChunk struct {
 
 func (x *PieceChunk) Reset() {
 	*x = PieceChunk{}
-	mi := &file_sluice_v1_data_proto_msgTypes[9]
+	mi := &file_sluice_v1_data_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -651,7 +764,7 @@ func (x *PieceChunk) String() string {
 func (*PieceChunk) ProtoMessage() {}
 
 func (x *PieceChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[9]
+	mi := &file_sluice_v1_data_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -664,7 +777,7 @@ func (x *PieceChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PieceChunk.ProtoReflect.Descriptor instead.
 func (*PieceChunk) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PieceChunk) GetPiece() *PieceRequest {
@@ -696,7 +809,7 @@ type PutPieceResponse struct {
 
 func (x *PutPieceResponse) Reset() {
 	*x = PutPieceResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[10]
+	mi := &file_sluice_v1_data_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +821,7 @@ func (x *PutPieceResponse) String() string {
 func (*PutPieceResponse) ProtoMessage() {}
 
 func (x *PutPieceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[10]
+	mi := &file_sluice_v1_data_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +834,7 @@ func (x *PutPieceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutPieceResponse.ProtoReflect.Descriptor instead.
 func (*PutPieceResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{12}
 }
 
 type FinishUploadRequest struct {
@@ -737,7 +850,7 @@ type FinishUploadRequest struct {
 
 func (x *FinishUploadRequest) Reset() {
 	*x = FinishUploadRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[11]
+	mi := &file_sluice_v1_data_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -749,7 +862,7 @@ func (x *FinishUploadRequest) String() string {
 func (*FinishUploadRequest) ProtoMessage() {}
 
 func (x *FinishUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[11]
+	mi := &file_sluice_v1_data_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -762,7 +875,7 @@ func (x *FinishUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUploadRequest.ProtoReflect.Descriptor instead.
 func (*FinishUploadRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FinishUploadRequest) GetDir() string {
@@ -810,7 +923,7 @@ type ReportCacheRequest struct {
 
 func (x *ReportCacheRequest) Reset() {
 	*x = ReportCacheRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[12]
+	mi := &file_sluice_v1_data_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -822,7 +935,7 @@ func (x *ReportCacheRequest) String() string {
 func (*ReportCacheRequest) ProtoMessage() {}
 
 func (x *ReportCacheRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[12]
+	mi := &file_sluice_v1_data_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -835,7 +948,7 @@ func (x *ReportCacheRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCacheRequest.ProtoReflect.Descriptor instead.
 func (*ReportCacheRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReportCacheRequest) GetCached() []string {
@@ -864,7 +977,7 @@ type TransferFault struct {
 
 func (x *TransferFault) Reset() {
 	*x = TransferFault{}
-	mi := &file_sluice_v1_data_proto_msgTypes[13]
+	mi := &file_sluice_v1_data_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -876,7 +989,7 @@ func (x *TransferFault) String() string {
 func (*TransferFault) ProtoMessage() {}
 
 func (x *TransferFault) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[13]
+	mi := &file_sluice_v1_data_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -889,7 +1002,7 @@ func (x *TransferFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferFault.ProtoReflect.Descriptor instead.
 func (*TransferFault) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TransferFault) GetDir() string {
@@ -928,7 +1041,7 @@ type ReportCacheResponse struct {
 
 func (x *ReportCacheResponse) Reset() {
 	*x = ReportCacheResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[14]
+	mi := &file_sluice_v1_data_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -940,7 +1053,7 @@ func (x *ReportCacheResponse) String() string {
 func (*ReportCacheResponse) ProtoMessage() {}
 
 func (x *ReportCacheResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[14]
+	mi := &file_sluice_v1_data_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -953,7 +1066,7 @@ func (x *ReportCacheResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCacheResponse.ProtoReflect.Descriptor instead.
 func (*ReportCacheResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{16}
 }
 
 // A whole copy of a job's files in the store.
@@ -970,7 +1083,7 @@ type SafeCopy struct {
 
 func (x *SafeCopy) Reset() {
 	*x = SafeCopy{}
-	mi := &file_sluice_v1_data_proto_msgTypes[15]
+	mi := &file_sluice_v1_data_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -982,7 +1095,7 @@ func (x *SafeCopy) String() string {
 func (*SafeCopy) ProtoMessage() {}
 
 func (x *SafeCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[15]
+	mi := &file_sluice_v1_data_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -995,7 +1108,7 @@ func (x *SafeCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SafeCopy.ProtoReflect.Descriptor instead.
 func (*SafeCopy) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SafeCopy) GetKind() string {
@@ -1037,7 +1150,7 @@ var File_sluice_v1_data_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_data_proto_rawDesc = "" +
 	"\n" +
-	"\x14sluice/v1/data.proto\x12\tsluice.v1\"\xca\x01\n" +
+	"\x14sluice/v1/data.proto\x12\tsluice.v1\"\xe6\x01\n" +
 	"\aDataSet\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -1047,7 +1160,8 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"\x05owner\x18\x06 \x01(\tR\x05owner\x12\x1f\n" +
 	"\vuploaded_ms\x18\a \x01(\x03R\n" +
 	"uploadedMs\x12\x16\n" +
-	"\x06bucket\x18\b \x01(\bR\x06bucket\"-\n" +
+	"\x06bucket\x18\b \x01(\bR\x06bucket\x12\x1a\n" +
+	"\breplaces\x18\t \x01(\tR\breplaces\"-\n" +
 	"\x13ListDataSetsRequest\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\"l\n" +
 	"\x14ListDataSetsResponse\x12&\n" +
@@ -1068,18 +1182,26 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"request_id\x18\x04 \x01(\tR\trequestId\x12\x1e\n" +
 	"\n" +
 	"unfinished\x18\x05 \x01(\bR\n" +
-	"unfinished\"\x7f\n" +
+	"unfinished\"\xa4\x01\n" +
 	"\x11OpenUploadRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12\x10\n" +
 	"\x03dir\x18\x04 \x01(\tR\x03dir\x12\x16\n" +
-	"\x06upload\x18\x05 \x01(\x04R\x06upload\"n\n" +
+	"\x06upload\x18\x05 \x01(\x04R\x06upload\x12#\n" +
+	"\rmissing_bytes\x18\x06 \x01(\x03R\fmissingBytes\"\x8f\x01\n" +
 	"\x12OpenUploadResponse\x12\x10\n" +
 	"\x03dir\x18\x01 \x01(\tR\x03dir\x12\x16\n" +
 	"\x06upload\x18\x02 \x01(\x04R\x06upload\x12\x16\n" +
 	"\x06bucket\x18\x03 \x01(\bR\x06bucket\x12\x16\n" +
-	"\x06stored\x18\x04 \x01(\fR\x06stored\"~\n" +
+	"\x06stored\x18\x04 \x01(\fR\x06stored\x12\x1f\n" +
+	"\vcount_first\x18\x05 \x01(\bR\n" +
+	"countFirst\"(\n" +
+	"\x10CheckRoomRequest\x12\x14\n" +
+	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\"2\n" +
+	"\x11CheckRoomResponse\x12\x1d\n" +
+	"\n" +
+	"room_bytes\x18\x01 \x01(\x03R\troomBytes\"~\n" +
 	"\fPieceRequest\x12\x10\n" +
 	"\x03dir\x18\x01 \x01(\tR\x03dir\x12\x16\n" +
 	"\x06upload\x18\x02 \x01(\x04R\x06upload\x12\x16\n" +
@@ -1114,7 +1236,7 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"\aattempt\x18\x02 \x01(\x05R\aattempt\x12\x12\n" +
 	"\x04step\x18\x03 \x01(\x03R\x04step\x12\x14\n" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x1b\n" +
-	"\tcopied_ms\x18\x05 \x01(\x03R\bcopiedMs2\xf4\x04\n" +
+	"\tcopied_ms\x18\x05 \x01(\x03R\bcopiedMs2\xbc\x05\n" +
 	"\x04Data\x12O\n" +
 	"\fListDataSets\x12\x1e.sluice.v1.ListDataSetsRequest\x1a\x1f.sluice.v1.ListDataSetsResponse\x12D\n" +
 	"\rDeleteDataSet\x12\x1f.sluice.v1.DeleteDataSetRequest\x1a\x12.sluice.v1.DataSet\x12I\n" +
@@ -1125,7 +1247,8 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"\bPutPiece\x12\x15.sluice.v1.PieceChunk\x1a\x1b.sluice.v1.PutPieceResponse(\x01\x12<\n" +
 	"\bGetPiece\x12\x17.sluice.v1.PieceRequest\x1a\x15.sluice.v1.PieceChunk0\x01\x12<\n" +
 	"\n" +
-	"ListPieces\x12\x17.sluice.v1.PieceRequest\x1a\x15.sluice.v1.PieceChunk\x12L\n" +
+	"ListPieces\x12\x17.sluice.v1.PieceRequest\x1a\x15.sluice.v1.PieceChunk\x12F\n" +
+	"\tCheckRoom\x12\x1b.sluice.v1.CheckRoomRequest\x1a\x1c.sluice.v1.CheckRoomResponse\x12L\n" +
 	"\vReportCache\x12\x1d.sluice.v1.ReportCacheRequest\x1a\x1e.sluice.v1.ReportCacheResponseB:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
 
 var (
@@ -1140,7 +1263,7 @@ func file_sluice_v1_data_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_data_proto_rawDescData
 }
 
-var file_sluice_v1_data_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_sluice_v1_data_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_sluice_v1_data_proto_goTypes = []any{
 	(*DataSet)(nil),              // 0: sluice.v1.DataSet
 	(*ListDataSetsRequest)(nil),  // 1: sluice.v1.ListDataSetsRequest
@@ -1149,41 +1272,45 @@ var file_sluice_v1_data_proto_goTypes = []any{
 	(*DeleteDataSetRequest)(nil), // 4: sluice.v1.DeleteDataSetRequest
 	(*OpenUploadRequest)(nil),    // 5: sluice.v1.OpenUploadRequest
 	(*OpenUploadResponse)(nil),   // 6: sluice.v1.OpenUploadResponse
-	(*PieceRequest)(nil),         // 7: sluice.v1.PieceRequest
-	(*PieceLink)(nil),            // 8: sluice.v1.PieceLink
-	(*PieceChunk)(nil),           // 9: sluice.v1.PieceChunk
-	(*PutPieceResponse)(nil),     // 10: sluice.v1.PutPieceResponse
-	(*FinishUploadRequest)(nil),  // 11: sluice.v1.FinishUploadRequest
-	(*ReportCacheRequest)(nil),   // 12: sluice.v1.ReportCacheRequest
-	(*TransferFault)(nil),        // 13: sluice.v1.TransferFault
-	(*ReportCacheResponse)(nil),  // 14: sluice.v1.ReportCacheResponse
-	(*SafeCopy)(nil),             // 15: sluice.v1.SafeCopy
+	(*CheckRoomRequest)(nil),     // 7: sluice.v1.CheckRoomRequest
+	(*CheckRoomResponse)(nil),    // 8: sluice.v1.CheckRoomResponse
+	(*PieceRequest)(nil),         // 9: sluice.v1.PieceRequest
+	(*PieceLink)(nil),            // 10: sluice.v1.PieceLink
+	(*PieceChunk)(nil),           // 11: sluice.v1.PieceChunk
+	(*PutPieceResponse)(nil),     // 12: sluice.v1.PutPieceResponse
+	(*FinishUploadRequest)(nil),  // 13: sluice.v1.FinishUploadRequest
+	(*ReportCacheRequest)(nil),   // 14: sluice.v1.ReportCacheRequest
+	(*TransferFault)(nil),        // 15: sluice.v1.TransferFault
+	(*ReportCacheResponse)(nil),  // 16: sluice.v1.ReportCacheResponse
+	(*SafeCopy)(nil),             // 17: sluice.v1.SafeCopy
 }
 var file_sluice_v1_data_proto_depIdxs = []int32{
 	0,  // 0: sluice.v1.ListDataSetsResponse.sets:type_name -> sluice.v1.DataSet
 	3,  // 1: sluice.v1.ListDataSetsResponse.shares:type_name -> sluice.v1.DataShare
-	7,  // 2: sluice.v1.PieceChunk.piece:type_name -> sluice.v1.PieceRequest
-	13, // 3: sluice.v1.ReportCacheRequest.faults:type_name -> sluice.v1.TransferFault
+	9,  // 2: sluice.v1.PieceChunk.piece:type_name -> sluice.v1.PieceRequest
+	15, // 3: sluice.v1.ReportCacheRequest.faults:type_name -> sluice.v1.TransferFault
 	1,  // 4: sluice.v1.Data.ListDataSets:input_type -> sluice.v1.ListDataSetsRequest
 	4,  // 5: sluice.v1.Data.DeleteDataSet:input_type -> sluice.v1.DeleteDataSetRequest
 	5,  // 6: sluice.v1.Data.OpenUpload:input_type -> sluice.v1.OpenUploadRequest
-	7,  // 7: sluice.v1.Data.LinkPiece:input_type -> sluice.v1.PieceRequest
-	11, // 8: sluice.v1.Data.FinishUpload:input_type -> sluice.v1.FinishUploadRequest
-	9,  // 9: sluice.v1.Data.PutPiece:input_type -> sluice.v1.PieceChunk
-	7,  // 10: sluice.v1.Data.GetPiece:input_type -> sluice.v1.PieceRequest
-	7,  // 11: sluice.v1.Data.ListPieces:input_type -> sluice.v1.PieceRequest
-	12, // 12: sluice.v1.Data.ReportCache:input_type -> sluice.v1.ReportCacheRequest
-	2,  // 13: sluice.v1.Data.ListDataSets:output_type -> sluice.v1.ListDataSetsResponse
-	0,  // 14: sluice.v1.Data.DeleteDataSet:output_type -> sluice.v1.DataSet
-	6,  // 15: sluice.v1.Data.OpenUpload:output_type -> sluice.v1.OpenUploadResponse
-	8,  // 16: sluice.v1.Data.LinkPiece:output_type -> sluice.v1.PieceLink
-	0,  // 17: sluice.v1.Data.FinishUpload:output_type -> sluice.v1.DataSet
-	10, // 18: sluice.v1.Data.PutPiece:output_type -> sluice.v1.PutPieceResponse
-	9,  // 19: sluice.v1.Data.GetPiece:output_type -> sluice.v1.PieceChunk
-	9,  // 20: sluice.v1.Data.ListPieces:output_type -> sluice.v1.PieceChunk
-	14, // 21: sluice.v1.Data.ReportCache:output_type -> sluice.v1.ReportCacheResponse
-	13, // [13:22] is the sub-list for method output_type
-	4,  // [4:13] is the sub-list for method input_type
+	9,  // 7: sluice.v1.Data.LinkPiece:input_type -> sluice.v1.PieceRequest
+	13, // 8: sluice.v1.Data.FinishUpload:input_type -> sluice.v1.FinishUploadRequest
+	11, // 9: sluice.v1.Data.PutPiece:input_type -> sluice.v1.PieceChunk
+	9,  // 10: sluice.v1.Data.GetPiece:input_type -> sluice.v1.PieceRequest
+	9,  // 11: sluice.v1.Data.ListPieces:input_type -> sluice.v1.PieceRequest
+	7,  // 12: sluice.v1.Data.CheckRoom:input_type -> sluice.v1.CheckRoomRequest
+	14, // 13: sluice.v1.Data.ReportCache:input_type -> sluice.v1.ReportCacheRequest
+	2,  // 14: sluice.v1.Data.ListDataSets:output_type -> sluice.v1.ListDataSetsResponse
+	0,  // 15: sluice.v1.Data.DeleteDataSet:output_type -> sluice.v1.DataSet
+	6,  // 16: sluice.v1.Data.OpenUpload:output_type -> sluice.v1.OpenUploadResponse
+	10, // 17: sluice.v1.Data.LinkPiece:output_type -> sluice.v1.PieceLink
+	0,  // 18: sluice.v1.Data.FinishUpload:output_type -> sluice.v1.DataSet
+	12, // 19: sluice.v1.Data.PutPiece:output_type -> sluice.v1.PutPieceResponse
+	11, // 20: sluice.v1.Data.GetPiece:output_type -> sluice.v1.PieceChunk
+	11, // 21: sluice.v1.Data.ListPieces:output_type -> sluice.v1.PieceChunk
+	8,  // 22: sluice.v1.Data.CheckRoom:output_type -> sluice.v1.CheckRoomResponse
+	16, // 23: sluice.v1.Data.ReportCache:output_type -> sluice.v1.ReportCacheResponse
+	14, // [14:24] is the sub-list for method output_type
+	4,  // [4:14] is the sub-list for method input_type
 	4,  // [4:4] is the sub-list for extension type_name
 	4,  // [4:4] is the sub-list for extension extendee
 	0,  // [0:4] is the sub-list for field type_name
@@ -1200,7 +1327,7 @@ func file_sluice_v1_data_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_data_proto_rawDesc), len(file_sluice_v1_data_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -27,6 +27,7 @@ const (
 	Data_PutPiece_FullMethodName      = "/sluice.v1.Data/PutPiece"
 	Data_GetPiece_FullMethodName      = "/sluice.v1.Data/GetPiece"
 	Data_ListPieces_FullMethodName    = "/sluice.v1.Data/ListPieces"
+	Data_CheckRoom_FullMethodName     = "/sluice.v1.Data/CheckRoom"
 	Data_ReportCache_FullMethodName   = "/sluice.v1.Data/ReportCache"
 )
 
@@ -39,6 +40,7 @@ type DataClient interface {
 	// ListDataSets lists the versions of the data sets that the caller's jobs can read.
 	ListDataSets(ctx context.Context, in *ListDataSetsRequest, opts ...grpc.CallOption) (*ListDataSetsResponse, error)
 	// DeleteDataSet deletes all versions of a data set that no job or service needs.
+	// With NAME@VERSION as the name, it deletes only that version.
 	DeleteDataSet(ctx context.Context, in *DeleteDataSetRequest, opts ...grpc.CallOption) (*DataSet, error)
 	// OpenUpload begins or continues an upload, and lists the pieces that it need not send.
 	OpenUpload(ctx context.Context, in *OpenUploadRequest, opts ...grpc.CallOption) (*OpenUploadResponse, error)
@@ -52,6 +54,8 @@ type DataClient interface {
 	GetPiece(ctx context.Context, in *PieceRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PieceChunk], error)
 	// ListPieces tells another server which pieces of a directory this one has.
 	ListPieces(ctx context.Context, in *PieceRequest, opts ...grpc.CallOption) (*PieceChunk, error)
+	// CheckRoom tells another server whether this one's disk can take an upload.
+	CheckRoom(ctx context.Context, in *CheckRoomRequest, opts ...grpc.CallOption) (*CheckRoomResponse, error)
 	// ReportCache records a node's inputs and failing transfers.
 	ReportCache(ctx context.Context, in *ReportCacheRequest, opts ...grpc.CallOption) (*ReportCacheResponse, error)
 }
@@ -156,6 +160,16 @@ func (c *dataClient) ListPieces(ctx context.Context, in *PieceRequest, opts ...g
 	return out, nil
 }
 
+func (c *dataClient) CheckRoom(ctx context.Context, in *CheckRoomRequest, opts ...grpc.CallOption) (*CheckRoomResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CheckRoomResponse)
+	err := c.cc.Invoke(ctx, Data_CheckRoom_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *dataClient) ReportCache(ctx context.Context, in *ReportCacheRequest, opts ...grpc.CallOption) (*ReportCacheResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ReportCacheResponse)
@@ -175,6 +189,7 @@ type DataServer interface {
 	// ListDataSets lists the versions of the data sets that the caller's jobs can read.
 	ListDataSets(context.Context, *ListDataSetsRequest) (*ListDataSetsResponse, error)
 	// DeleteDataSet deletes all versions of a data set that no job or service needs.
+	// With NAME@VERSION as the name, it deletes only that version.
 	DeleteDataSet(context.Context, *DeleteDataSetRequest) (*DataSet, error)
 	// OpenUpload begins or continues an upload, and lists the pieces that it need not send.
 	OpenUpload(context.Context, *OpenUploadRequest) (*OpenUploadResponse, error)
@@ -188,6 +203,8 @@ type DataServer interface {
 	GetPiece(*PieceRequest, grpc.ServerStreamingServer[PieceChunk]) error
 	// ListPieces tells another server which pieces of a directory this one has.
 	ListPieces(context.Context, *PieceRequest) (*PieceChunk, error)
+	// CheckRoom tells another server whether this one's disk can take an upload.
+	CheckRoom(context.Context, *CheckRoomRequest) (*CheckRoomResponse, error)
 	// ReportCache records a node's inputs and failing transfers.
 	ReportCache(context.Context, *ReportCacheRequest) (*ReportCacheResponse, error)
 	mustEmbedUnimplementedDataServer()
@@ -223,6 +240,9 @@ func (UnimplementedDataServer) GetPiece(*PieceRequest, grpc.ServerStreamingServe
 }
 func (UnimplementedDataServer) ListPieces(context.Context, *PieceRequest) (*PieceChunk, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListPieces not implemented")
+}
+func (UnimplementedDataServer) CheckRoom(context.Context, *CheckRoomRequest) (*CheckRoomResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CheckRoom not implemented")
 }
 func (UnimplementedDataServer) ReportCache(context.Context, *ReportCacheRequest) (*ReportCacheResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReportCache not implemented")
@@ -374,6 +394,24 @@ func _Data_ListPieces_Handler(srv interface{}, ctx context.Context, dec func(int
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Data_CheckRoom_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CheckRoomRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(DataServer).CheckRoom(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Data_CheckRoom_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(DataServer).CheckRoom(ctx, req.(*CheckRoomRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Data_ReportCache_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ReportCacheRequest)
 	if err := dec(in); err != nil {
@@ -422,6 +460,10 @@ var Data_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListPieces",
 			Handler:    _Data_ListPieces_Handler,
+		},
+		{
+			MethodName: "CheckRoom",
+			Handler:    _Data_CheckRoom_Handler,
 		},
 		{
 			MethodName: "ReportCache",

@@ -221,6 +221,7 @@ type FilesReport struct {
 	Jobs          []*StoredFiles         `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	Shares        []*DiskShare           `protobuf:"bytes,2,rep,name=shares,proto3" json:"shares,omitempty"`
 	Complete      bool                   `protobuf:"varint,3,opt,name=complete,proto3" json:"complete,omitempty"` // without it, the report covers only its jobs
+	Shortage      *DiskShortage          `protobuf:"bytes,4,opt,name=shortage,proto3" json:"shortage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -276,6 +277,82 @@ func (x *FilesReport) GetComplete() bool {
 	return false
 }
 
+func (x *FilesReport) GetShortage() *DiskShortage {
+	if x != nil {
+		return x.Shortage
+	}
+	return nil
+}
+
+// How a node's disk lacks room. It is empty if it does not.
+type DiskShortage struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	SizeBytes       int64                  `protobuf:"varint,1,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
+	FreeBytes       int64                  `protobuf:"varint,2,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
+	Pressure        bool                   `protobuf:"varint,3,opt,name=pressure,proto3" json:"pressure,omitempty"`                                        // the node is about to remove files
+	FetchNeedsBytes int64                  `protobuf:"varint,4,opt,name=fetch_needs_bytes,json=fetchNeedsBytes,proto3" json:"fetch_needs_bytes,omitempty"` // the free room for which the fetch of an input waits
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *DiskShortage) Reset() {
+	*x = DiskShortage{}
+	mi := &file_sluice_v1_storage_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiskShortage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiskShortage) ProtoMessage() {}
+
+func (x *DiskShortage) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_storage_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiskShortage.ProtoReflect.Descriptor instead.
+func (*DiskShortage) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *DiskShortage) GetSizeBytes() int64 {
+	if x != nil {
+		return x.SizeBytes
+	}
+	return 0
+}
+
+func (x *DiskShortage) GetFreeBytes() int64 {
+	if x != nil {
+		return x.FreeBytes
+	}
+	return 0
+}
+
+func (x *DiskShortage) GetPressure() bool {
+	if x != nil {
+		return x.Pressure
+	}
+	return false
+}
+
+func (x *DiskShortage) GetFetchNeedsBytes() int64 {
+	if x != nil {
+		return x.FetchNeedsBytes
+	}
+	return 0
+}
+
 type GetDiskUsageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"` // empty = all that the caller sees
@@ -286,7 +363,7 @@ type GetDiskUsageRequest struct {
 
 func (x *GetDiskUsageRequest) Reset() {
 	*x = GetDiskUsageRequest{}
-	mi := &file_sluice_v1_storage_proto_msgTypes[3]
+	mi := &file_sluice_v1_storage_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -298,7 +375,7 @@ func (x *GetDiskUsageRequest) String() string {
 func (*GetDiskUsageRequest) ProtoMessage() {}
 
 func (x *GetDiskUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_storage_proto_msgTypes[3]
+	mi := &file_sluice_v1_storage_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -311,7 +388,7 @@ func (x *GetDiskUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDiskUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetDiskUsageRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{3}
+	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetDiskUsageRequest) GetTenant() string {
@@ -338,7 +415,7 @@ type GetDiskUsageResponse struct {
 
 func (x *GetDiskUsageResponse) Reset() {
 	*x = GetDiskUsageResponse{}
-	mi := &file_sluice_v1_storage_proto_msgTypes[4]
+	mi := &file_sluice_v1_storage_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -350,7 +427,7 @@ func (x *GetDiskUsageResponse) String() string {
 func (*GetDiskUsageResponse) ProtoMessage() {}
 
 func (x *GetDiskUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_storage_proto_msgTypes[4]
+	mi := &file_sluice_v1_storage_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -363,7 +440,7 @@ func (x *GetDiskUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDiskUsageResponse.ProtoReflect.Descriptor instead.
 func (*GetDiskUsageResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{4}
+	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetDiskUsageResponse) GetJobs() []*StoredFiles {
@@ -392,7 +469,7 @@ type ListJobFilesRequest struct {
 
 func (x *ListJobFilesRequest) Reset() {
 	*x = ListJobFilesRequest{}
-	mi := &file_sluice_v1_storage_proto_msgTypes[5]
+	mi := &file_sluice_v1_storage_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -404,7 +481,7 @@ func (x *ListJobFilesRequest) String() string {
 func (*ListJobFilesRequest) ProtoMessage() {}
 
 func (x *ListJobFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_storage_proto_msgTypes[5]
+	mi := &file_sluice_v1_storage_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -417,7 +494,7 @@ func (x *ListJobFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobFilesRequest.ProtoReflect.Descriptor instead.
 func (*ListJobFilesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{5}
+	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListJobFilesRequest) GetId() string {
@@ -461,7 +538,7 @@ type DeleteJobFilesRequest struct {
 
 func (x *DeleteJobFilesRequest) Reset() {
 	*x = DeleteJobFilesRequest{}
-	mi := &file_sluice_v1_storage_proto_msgTypes[6]
+	mi := &file_sluice_v1_storage_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -473,7 +550,7 @@ func (x *DeleteJobFilesRequest) String() string {
 func (*DeleteJobFilesRequest) ProtoMessage() {}
 
 func (x *DeleteJobFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_storage_proto_msgTypes[6]
+	mi := &file_sluice_v1_storage_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -486,7 +563,7 @@ func (x *DeleteJobFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteJobFilesRequest.ProtoReflect.Descriptor instead.
 func (*DeleteJobFilesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{6}
+	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DeleteJobFilesRequest) GetId() string {
@@ -539,7 +616,7 @@ type FileEntry struct {
 
 func (x *FileEntry) Reset() {
 	*x = FileEntry{}
-	mi := &file_sluice_v1_storage_proto_msgTypes[7]
+	mi := &file_sluice_v1_storage_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -551,7 +628,7 @@ func (x *FileEntry) String() string {
 func (*FileEntry) ProtoMessage() {}
 
 func (x *FileEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_storage_proto_msgTypes[7]
+	mi := &file_sluice_v1_storage_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -564,7 +641,7 @@ func (x *FileEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileEntry.ProtoReflect.Descriptor instead.
 func (*FileEntry) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FileEntry) GetNode() string {
@@ -620,7 +697,7 @@ type FileList struct {
 
 func (x *FileList) Reset() {
 	*x = FileList{}
-	mi := &file_sluice_v1_storage_proto_msgTypes[8]
+	mi := &file_sluice_v1_storage_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -632,7 +709,7 @@ func (x *FileList) String() string {
 func (*FileList) ProtoMessage() {}
 
 func (x *FileList) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_storage_proto_msgTypes[8]
+	mi := &file_sluice_v1_storage_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -645,7 +722,7 @@ func (x *FileList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileList.ProtoReflect.Descriptor instead.
 func (*FileList) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_storage_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FileList) GetEntries() []*FileEntry {
@@ -685,11 +762,19 @@ const file_sluice_v1_storage_proto_rawDesc = "" +
 	"cacheBytes\x12\x1f\n" +
 	"\vlimit_bytes\x18\x06 \x01(\x03R\n" +
 	"limitBytes\x12\x12\n" +
-	"\x04full\x18\a \x01(\bR\x04full\"\x83\x01\n" +
+	"\x04full\x18\a \x01(\bR\x04full\"\xb8\x01\n" +
 	"\vFilesReport\x12*\n" +
 	"\x04jobs\x18\x01 \x03(\v2\x16.sluice.v1.StoredFilesR\x04jobs\x12,\n" +
 	"\x06shares\x18\x02 \x03(\v2\x14.sluice.v1.DiskShareR\x06shares\x12\x1a\n" +
-	"\bcomplete\x18\x03 \x01(\bR\bcomplete\"A\n" +
+	"\bcomplete\x18\x03 \x01(\bR\bcomplete\x123\n" +
+	"\bshortage\x18\x04 \x01(\v2\x17.sluice.v1.DiskShortageR\bshortage\"\x94\x01\n" +
+	"\fDiskShortage\x12\x1d\n" +
+	"\n" +
+	"size_bytes\x18\x01 \x01(\x03R\tsizeBytes\x12\x1d\n" +
+	"\n" +
+	"free_bytes\x18\x02 \x01(\x03R\tfreeBytes\x12\x1a\n" +
+	"\bpressure\x18\x03 \x01(\bR\bpressure\x12*\n" +
+	"\x11fetch_needs_bytes\x18\x04 \x01(\x03R\x0ffetchNeedsBytes\"A\n" +
 	"\x13GetDiskUsageRequest\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\"p\n" +
@@ -731,29 +816,31 @@ func file_sluice_v1_storage_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_storage_proto_rawDescData
 }
 
-var file_sluice_v1_storage_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_sluice_v1_storage_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_sluice_v1_storage_proto_goTypes = []any{
 	(*StoredFiles)(nil),           // 0: sluice.v1.StoredFiles
 	(*DiskShare)(nil),             // 1: sluice.v1.DiskShare
 	(*FilesReport)(nil),           // 2: sluice.v1.FilesReport
-	(*GetDiskUsageRequest)(nil),   // 3: sluice.v1.GetDiskUsageRequest
-	(*GetDiskUsageResponse)(nil),  // 4: sluice.v1.GetDiskUsageResponse
-	(*ListJobFilesRequest)(nil),   // 5: sluice.v1.ListJobFilesRequest
-	(*DeleteJobFilesRequest)(nil), // 6: sluice.v1.DeleteJobFilesRequest
-	(*FileEntry)(nil),             // 7: sluice.v1.FileEntry
-	(*FileList)(nil),              // 8: sluice.v1.FileList
+	(*DiskShortage)(nil),          // 3: sluice.v1.DiskShortage
+	(*GetDiskUsageRequest)(nil),   // 4: sluice.v1.GetDiskUsageRequest
+	(*GetDiskUsageResponse)(nil),  // 5: sluice.v1.GetDiskUsageResponse
+	(*ListJobFilesRequest)(nil),   // 6: sluice.v1.ListJobFilesRequest
+	(*DeleteJobFilesRequest)(nil), // 7: sluice.v1.DeleteJobFilesRequest
+	(*FileEntry)(nil),             // 8: sluice.v1.FileEntry
+	(*FileList)(nil),              // 9: sluice.v1.FileList
 }
 var file_sluice_v1_storage_proto_depIdxs = []int32{
 	0, // 0: sluice.v1.FilesReport.jobs:type_name -> sluice.v1.StoredFiles
 	1, // 1: sluice.v1.FilesReport.shares:type_name -> sluice.v1.DiskShare
-	0, // 2: sluice.v1.GetDiskUsageResponse.jobs:type_name -> sluice.v1.StoredFiles
-	1, // 3: sluice.v1.GetDiskUsageResponse.shares:type_name -> sluice.v1.DiskShare
-	7, // 4: sluice.v1.FileList.entries:type_name -> sluice.v1.FileEntry
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	3, // 2: sluice.v1.FilesReport.shortage:type_name -> sluice.v1.DiskShortage
+	0, // 3: sluice.v1.GetDiskUsageResponse.jobs:type_name -> sluice.v1.StoredFiles
+	1, // 4: sluice.v1.GetDiskUsageResponse.shares:type_name -> sluice.v1.DiskShare
+	8, // 5: sluice.v1.FileList.entries:type_name -> sluice.v1.FileEntry
+	6, // [6:6] is the sub-list for method output_type
+	6, // [6:6] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_storage_proto_init() }
@@ -767,7 +854,7 @@ func file_sluice_v1_storage_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_storage_proto_rawDesc), len(file_sluice_v1_storage_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

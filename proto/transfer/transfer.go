@@ -5,10 +5,12 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"maps"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
@@ -62,8 +64,9 @@ type Upload struct {
 	// Progress gets the archive's bytes so far, and those of them that had to be sent. It may be nil.
 	Progress func(done, sent int64)
 
-	store Store
-	open  *sluicev1.OpenUploadResponse
+	store   Store
+	request *sluicev1.OpenUploadRequest
+	open    *sluicev1.OpenUploadResponse
 
 	mu         sync.Mutex
 	stored     map[pieces.Digest]pieces.ID
@@ -72,7 +75,7 @@ type Upload struct {
 
 // Open begins or continues an upload.
 func (s Store) Open(ctx context.Context, req *sluicev1.OpenUploadRequest) (*Upload, error) {
-	u := &Upload{store: s, stored: map[pieces.Digest]pieces.ID{}}
+	u := &Upload{store: s, request: req, stored: map[pieces.Digest]pieces.ID{}}
 	err := s.Call(ctx, func(c sluicev1.DataClient) (err error) {
 		u.open, err = c.OpenUpload(ctx, req, grpc.MaxCallRecvMsgSize(MaxList))
 		return err
@@ -87,8 +90,34 @@ func (s Store) Open(ctx context.Context, req *sluicev1.OpenUploadRequest) (*Uplo
 	return u, err
 }
 
-// Write sends what pack writes, and returns the digest of its manifest.
+// checkRoom counts the pieces that the store lacks, if the server asks for that, and fails unless they fit. No older
+// version then goes for an upload that cannot end.
+func (u *Upload) checkRoom(ctx context.Context, pack func(io.Writer) error) error {
+	if !u.open.GetCountFirst() {
+		return nil
+	}
+	trial := &Upload{open: u.open, stored: maps.Clone(u.stored)}
+	count := func(_ context.Context, digest pieces.Digest, data []byte) (pieces.ID, error) {
+		id, stored := trial.claim(digest)
+		if !stored {
+			trial.count(0, int64(len(data)))
+		}
+		return id, nil
+	}
+	if _, err := pieces.Write(ctx, count, pack); err != nil {
+		return err
+	}
+	req := proto.CloneOf(u.request)
+	req.MissingBytes = trial.sent
+	_, err := u.store.Open(ctx, req)
+	return err
+}
+
+// Write sends what pack writes, and returns the digest of its manifest. It may call pack twice.
 func (u *Upload) Write(ctx context.Context, pack func(io.Writer) error) (string, error) {
+	if err := u.checkRoom(ctx, pack); err != nil {
+		return "", err
+	}
 	id, err := pieces.Write(ctx, u.put, pack)
 	return id.Digest.String(), err
 }

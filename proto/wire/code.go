@@ -43,7 +43,7 @@ func UploadCode(ctx context.Context, conn grpc.ClientConnInterface, tenant strin
 }
 
 // DownloadCode stores a server's archive in a folder, and verifies its digest.
-func DownloadCode(ctx context.Context, conn grpc.ClientConnInterface, req *sluicev1.DownloadCodeRequest, folder code.Folder) error {
+func DownloadCode(ctx context.Context, conn grpc.ClientConnInterface, req *sluicev1.DownloadCodeRequest, folder code.Saver) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := sluicev1.NewCodeClient(conn).DownloadCode(ctx, req)

@@ -22,6 +22,9 @@ func DiskShareToProto(s workload.DiskShare) *pb.DiskShare {
 // FilesReportToProto converts a node's count of its files.
 func FilesReportToProto(r workload.FilesReport) *pb.FilesReport {
 	m := &pb.FilesReport{Complete: r.Complete}
+	if s := r.Shortage; s.Size > 0 {
+		m.Shortage = &pb.DiskShortage{SizeBytes: s.Size, FreeBytes: s.Free, Pressure: s.Pressure, FetchNeedsBytes: s.FetchNeeds}
+	}
 	for _, f := range r.Jobs {
 		m.Jobs = append(m.Jobs, &pb.StoredFiles{Job: f.Job.String(), Tenant: string(f.Tenant), Bytes: f.Bytes, Removal: f.Removal})
 	}
@@ -34,6 +37,10 @@ func FilesReportToProto(r workload.FilesReport) *pb.FilesReport {
 // FilesReportFromProto drops the entries that name no job or tenant.
 func FilesReportFromProto(m *pb.FilesReport) workload.FilesReport {
 	r := workload.FilesReport{Complete: m.GetComplete()}
+	if s := m.GetShortage(); s != nil {
+		disk := workload.Disk{Size: s.SizeBytes, Free: s.FreeBytes}
+		r.Shortage = workload.DiskShortage{Disk: disk, Pressure: s.Pressure, FetchNeeds: s.FetchNeedsBytes}
+	}
 	for _, f := range m.GetJobs() {
 		if id, err := workload.ParseJobID(f.Job); err == nil && workload.ValidName(f.Tenant) {
 			r.Jobs = append(r.Jobs, workload.JobFiles{Job: id, Tenant: workload.TenantName(f.Tenant), Bytes: max(f.Bytes, 0), Removal: f.Removal})

@@ -22,7 +22,9 @@ func TestDataSetsBelongToTheirTenant(t *testing.T) {
 	me.must("{kind: Tenant, name: blue, limits: {data: 1MiB}}", "policy", "apply", "--yes", "-f", "-")
 	first := strings.Fields(me.must("", "data", "upload", "texts", "../set"))[0]
 	h.write("set/words", "second")
-	me.must("", "data", "upload", "texts", "../set")
+	if got := me.run("", "data", "upload", "texts", "../set"); got.code != 0 || !strings.Contains(got.err, "replaces "+first) {
+		t.Errorf("the second upload: got %+v, want a note that it replaces %s", got, first)
+	}
 	for set, want := range map[string]string{first: "first", "texts": "second"} {
 		if got := me.must("", "run", "--data", set, "sh", "-c", "cat $SLUICE_INPUTS/texts/words"); got != want {
 			t.Errorf("--data %s: got %q, want %q", set, got, want)
@@ -38,6 +40,7 @@ func TestDataSetsBelongToTheirTenant(t *testing.T) {
 		"run --gpus 0 true":                         "no job without a GPU",
 		"data upload texts ../set --tenant default": "tenant",
 		"data delete texts --yes --tenant default":  "tenant",
+		"data delete texts@ --yes":                  "names no version",
 		"data upload large ../large":                "exceed its share",
 		"data upload empty .":                       "holds no data",
 		"data upload absent nowhere":                "nowhere: no such file",
@@ -48,6 +51,10 @@ func TestDataSetsBelongToTheirTenant(t *testing.T) {
 	}
 	if got := bob.must("", "data", "list"); strings.Contains(got, "texts") {
 		t.Errorf("got the list %q, want no set of another tenant", got)
+	}
+	me.must("", "data", "delete", first, "--yes")
+	if got := me.must("", "data", "list"); strings.Contains(got, "older") || !strings.Contains(got, "newest") {
+		t.Errorf("got the list %q, want only the newest version", got)
 	}
 	me.must("", "data", "delete", "texts", "--yes")
 }

@@ -21,6 +21,7 @@ type bucket struct {
 	count     int
 	downUntil time.Duration
 	destroyed *node
+	versions  []string // The set had these after the last command.
 	// seen is the view of the last collection, by which the next one goes, as a slow server would.
 	seen *state.View
 }
@@ -35,10 +36,10 @@ type preparedStore struct{ api.Data }
 
 func (preparedStore) Prepare(context.Context) error { return nil }
 
-func (b *bucket) put(id state.TreeID, o object) workload.Tree {
+func (b *bucket) put(id state.TreeID, o object, bytes int64) workload.Tree {
 	b.count++
 	name := fmt.Sprintf("%0*d", workload.VersionDigits, b.count)
-	tree := workload.Tree{Bucket: true, Dir: id.Dir, Upload: id.Upload, Manifest: name, Content: name, Bytes: 1}
+	tree := workload.Tree{Bucket: true, Dir: id.Dir, Upload: id.Upload, Manifest: name, Content: name, Bytes: bytes}
 	b.objects[tree] = o
 	return tree
 }
@@ -115,7 +116,8 @@ func (d *dataDir) upload(order workload.CopyOrder) workload.Tree {
 	if pack(&archive) != nil {
 		return workload.Tree{Dir: order.Dir, Upload: order.Upload}
 	}
-	return w.bucket.put(state.TreeID{Dir: order.Dir, Upload: order.Upload}, object{archive.Bytes(), d.newestStep(w.state.Jobs.Ref(order.Job))})
+	step := d.newestStep(w.state.Jobs.Ref(order.Job))
+	return w.bucket.put(state.TreeID{Dir: order.Dir, Upload: order.Upload}, object{archive.Bytes(), step}, 1)
 }
 
 // restorer reads an attempt's copies from the bucket.

@@ -27,6 +27,7 @@ type dataDir struct {
 	n       *node
 	path    string
 	written uint64              // It counts the files that jobs have written.
+	foreign uint64              // Others hold so many MiB of the half that is free at first.
 	cached  []workload.InputKey // It stands for the cache of inputs.
 	dataAgent
 }
@@ -44,8 +45,14 @@ type dataAgent struct {
 // statfs describes a large disk with one inode for each MiB. Every file thus counts for 1 MiB, on any host.
 func (d *dataDir) statfs(_ string, fs *unix.Statfs_t) error {
 	const files = 1 << 20
-	*fs = unix.Statfs_t{Bsize: 1 << 20, Blocks: files, Files: files, Bavail: files/2 - d.written, Ffree: files}
+	*fs = unix.Statfs_t{Bsize: 1 << 20, Blocks: files, Files: files, Bavail: files/2 - d.written - d.foreign, Ffree: files}
 	return nil
+}
+
+// freeBelow reports whether a node has a data directory with less than so many GiB free. Its reserve is 50.
+func (n *node) freeBelow(gib uint64) bool {
+	var fs unix.Statfs_t
+	return n.data != nil && n.data.statfs("", &fs) == nil && fs.Bavail < gib<<10
 }
 
 func (d *dataDir) now() time.Time { return time.UnixMilli(int64(d.n.w.wall())) }
@@ -106,6 +113,7 @@ func (d *dataDir) diskJobs() (jobs []runner.DiskJob) {
 }
 
 func (d *dataDir) tick() {
+	d.stale = d.stale || d.runner.ShortageChanged()
 	if !d.stale && d.n.w.now-d.pruned < time.Minute && !d.runner.DiskAtRisk(d.now(), d.diskJobs()) {
 		return
 	}

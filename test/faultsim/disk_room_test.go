@@ -48,3 +48,53 @@ func TestAFullNodeGetsNoJobOfItsTenant(t *testing.T) {
 	setFull("n1", false)
 	check("after thinning", 1, "n2", "n1", "n1")
 }
+
+func TestAFullStoreHarmsNoJobAndAFullerDiskRaisesAnIncident(t *testing.T) {
+	s := newScenario(t, 1)
+	s.drawFileCluster()
+	s.setDiskLimit("default", 100_000)
+	s.start()
+	s.every(judgeEvery, func() bool {
+		s.checkIncidents()
+		return true
+	})
+	s.playFor(time.Minute)
+	s.do(state.Command{Submit: &state.JobSubmitted{Spec: trainingJob(1, payingBid)}})
+	s.playFor(2 * time.Minute)
+	leaveFree := func(level func(workload.Disk) int64) {
+		t.Helper()
+		for _, n := range s.nodes {
+			n.data.foreign = 0
+			disk := n.data.runner.Disk()
+			n.data.foreign = uint64(disk.Free-level(disk)) >> 20
+		}
+		clear(s.doubts)
+		s.playFor(alarmTimeout + 3*judgeEvery)
+		j := s.state.Jobs.At(1)
+		if j.Phase != workload.Succeeded || len(j.Stored) != 1 || j.Stored[0].Bytes == 0 {
+			t.Fatalf("got the phase %s and the files %+v, want a success with its files", j.Phase, j.Stored)
+		}
+	}
+	leaveFree(workload.Disk.StoreFloor)
+	leaveFree(workload.Disk.Reserve)
+	leaveFree(workload.Disk.FetchFloor)
+}
+
+func TestNoJobQueuesForADeletedVersion(t *testing.T) {
+	s := newScenario(t, 1)
+	s.addNode("n1", s.north("cap: 1MW"), "", g1.simulated())
+	s.bucket, s.onCommand = &bucket{objects: map[workload.Tree]object{}}, s.judgeVersions
+	s.start()
+	s.placeStore()
+	s.client.uploadSet()
+	s.playFor(time.Minute)
+	spec := trainingJob(1, payingBid)
+	spec.Run.Data = s.bucket.versions
+	submit := state.Command{Submit: &state.JobSubmitted{Spec: spec}}
+	expect.NoError(t, s.do(submit).Err())
+	s.do(state.Command{Cancel: &state.JobCancelled{Job: 1}})
+	s.do(state.Command{Data: &state.DataChanged{Delete: &state.SetDeleted{SetName: imageSet}}})
+	requeue := state.Command{Steer: &state.JobSteered{Job: 1, Requeue: true, Ended: true}}
+	expect.Equal(t, "a requeue", workload.KindOf(s.try(requeue).Err()), workload.Conflict)
+	expect.Equal(t, "a submission that was on its way", workload.KindOf(s.try(submit).Err()), workload.Conflict)
+}

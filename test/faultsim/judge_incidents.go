@@ -35,6 +35,13 @@ func (w *world) checkIncidents() {
 			})
 		}
 	}
+	for _, n := range w.nodes {
+		if n.inTouch() && n.freeBelow(60) {
+			expect(ruleAlarm, string(n.id), "is short of disk", alarmTimeout, func(i incident.Incident) bool {
+				return i.Kind == incident.DiskPressure && i.Node == n.id
+			})
+		}
+	}
 	for _, file := range sorted(w.lostFeeds) {
 		if name := w.lostFeeds[file]; w.state.Policy.Feed(name).Sources[0].File == file {
 			expect(ruleAlarm, "feed "+name, "has lost its file", alarmTimeout, func(i incident.Incident) bool { return i.Document.Name == name })
@@ -119,6 +126,8 @@ func (w *world) hasCause(i incident.Incident) bool {
 		return w.recent(deviceFault, judgeEvery) || w.recent(poolFault, progressTimeout) && slices.ContainsFunc(w.machines(), (*machine).warming)
 	case incident.Failing, incident.Quarantined:
 		return w.recent(deviceFault, judgeEvery)
+	case incident.DiskPressure:
+		return slices.ContainsFunc(w.nodes, func(n *node) bool { return n.id == i.Node && n.freeBelow(70) })
 	case incident.Foreign:
 		return w.recent(renterWork, judgeEvery)
 	case incident.NodeCloned:

@@ -19,6 +19,7 @@ const (
 	ruleFiles    rule = "a job finds its files, or is told of their loss"
 	ruleSteps    rule = "no saved step is lost while its disk lives"
 	ruleInputs   rule = "a job starts only beside the data that it was submitted with"
+	ruleSets     rule = "a version goes only when its place is needed, and no job waits for one that is gone"
 	ruleStore    rule = "the store keeps what is needed"
 	ruleJobs     rule = "an acknowledged job is there, once"
 	ruleReplicas rule = "replicas are equal"

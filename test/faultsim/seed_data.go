@@ -20,10 +20,13 @@ var imageSet = state.SetName{Tenant: "default", Name: "images"}
 func (w *world) playData() {
 	defer w.catch()
 	w.drawFileCluster()
-	w.setDiskLimit("default", 100_000)
+	w.declare("{kind: Tenant, name: default, limits: {disk: 100000MiB, data: %dMiB}}", versionsInShare*versionBytes>>20)
 	w.setDiskLimit("lab", 100_000)
 	w.bucket = &bucket{objects: map[workload.Tree]object{}}
-	w.onCommand = w.trackSafeSteps
+	w.onCommand = func(c state.Command) {
+		w.trackSafeSteps(c)
+		w.judgeVersions(c)
+	}
 	w.start()
 	w.placeStore()
 	w.client.begin()
@@ -67,14 +70,19 @@ func (c *client) uploadSet() {
 	c.changeData(state.DataChanged{Open: &imageSet})
 	w.after(time.Second, func() {
 		if u, open := w.state.Data.Uploads[w.state.Data.SetDir(imageSet)]; open {
-			tree := w.bucket.put(u.TreeID, object{})
-			w.after(w.between(0, 20*time.Second), func() { c.changeData(state.DataChanged{Finish: &state.UploadFinished{Tree: tree}}) })
+			done := state.UploadFinished{Tree: w.bucket.put(u.TreeID, object{}, versionBytes), Added: versionBytes}
+			w.after(w.between(0, 20*time.Second), func() { c.changeData(state.DataChanged{Finish: &done}) })
 		}
 	})
 }
 
+// deleteSet deletes the set, or its oldest version once the share is full.
 func (c *client) deleteSet() {
-	c.changeData(state.DataChanged{Delete: &state.SetDeleted{SetName: imageSet}})
+	deletion := state.SetDeleted{SetName: imageSet}
+	if versions := c.w.bucket.versions; len(versions) == versionsInShare {
+		_, deletion.Version = workload.SplitInput(versions[0])
+	}
+	c.changeData(state.DataChanged{Delete: &deletion})
 }
 
 func (c *client) submitReader() {

@@ -157,7 +157,8 @@ func TestFiles(t *testing.T) {
 // TestData plays data sets, results and copies in a bucket that fails, and destroys a node's disk.
 func TestData(t *testing.T) {
 	c := campaign{Options: Options{Data: true}, short: 2, whole: 10, limit: 200}
-	c.cases = []string{"data: set read", "data: result read", "data: collected", "data: folder restored", "data: directory restored", "data: spare restored"}
+	c.cases = []string{"data: set read", "data: result read", "data: collected", "data: folder restored", "data: directory restored",
+		"data: spare restored", "data: version evicted", "data: version deleted"}
 	c.play(t)
 }
 

@@ -20,6 +20,11 @@ const Retention = 7 * 24 * time.Hour
 // Folder is a directory of archives. A file's modification time is its last use.
 type Folder string
 
+// Saver stores an archive as Folder.Save does.
+type Saver interface {
+	Save(next func() ([]byte, error), want string) (string, error)
+}
+
 // Path returns where the folder keeps an archive. The digest must pass workload.ValidDigest.
 func (f Folder) Path(digest string) string {
 	return filepath.Join(string(f), strings.TrimPrefix(digest, "sha256:"))

@@ -2,6 +2,7 @@ package datacmd
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,13 +16,19 @@ func deleteCommand(a *command.App) *cobra.Command {
 	var yes bool
 	req := &sluicev1.DeleteDataSetRequest{}
 	cmd := &cobra.Command{
-		Use:     "delete NAME",
+		Use:     "delete NAME[@VERSION]",
 		Aliases: []string{"rm"},
-		Short:   "Delete a data set that no job or service needs",
+		Short:   "Delete a data set, or one version, that no job or service needs",
+		Long: "Delete a data set, or one version, that no job or service needs. If you delete\n" +
+			"the newest version, new jobs get the one before.",
+		Example: "  sluice data delete images@4b1f09c2d7aa",
 		Args:    command.Arguments("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req.Name = args[0]
 			what := "the data set " + cli.Clean(req.Name)
+			if strings.Contains(req.Name, "@") {
+				what = "the version " + cli.Clean(req.Name)
+			}
 			if req.Unfinished {
 				what = "the unfinished upload of " + what
 			}

@@ -70,6 +70,7 @@ func TestWhoMayCallWhat(t *testing.T) {
 		"Peer/GetTime": people + " metrics agent server nobody", "AgentService/AwaitLeader": "agent",
 		"AgentService/Session": "agent", "AgentService/Attend": "agent", "AgentService/ReadCheckpoint": "agent", "AgentService/ReportShutdown": "agent",
 		"Code/UploadCode": submit, "Code/DownloadCode": "agent server", "Code/CopyCode": "server",
+		"Data/CheckRoom":    "server",
 		"Data/ListDataSets": submit, "Data/DeleteDataSet": submit, "Data/GetPiece": "agent server", "Data/ListPieces": "server", "Data/ReportCache": "agent",
 		"Data/OpenUpload": submit + " agent", "Data/LinkPiece": submit + " agent", "Data/FinishUpload": submit + " agent", "Data/PutPiece": submit + " agent server",
 		"Peer/Propose": "server", "Peer/Join": "server", "Peer/FetchHistory": "server", "Peer/FetchTrends": "server", "Peer/Describe": "server", "Peer/Certify": "server", "Peer/ShareAuthority": "server", "Peer/Greet": "server", "Peer/Notify": "server", "Peer/Examine": "agent server", "Cluster/KeepAuthority": "admin",

@@ -47,6 +47,7 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Data/FinishUpload":  uploaders,
 	"/sluice.v1.Data/PutPiece":      {Submitter, Operator, Admin, Agent, Server},
 	"/sluice.v1.Data/GetPiece":      {Server, Agent}, // A node gets only what its orders name.
+	"/sluice.v1.Data/CheckRoom":     servers,
 	"/sluice.v1.Data/ListPieces":    servers,
 	"/sluice.v1.Data/ReportCache":   nodes,
 

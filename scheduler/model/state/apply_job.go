@@ -18,6 +18,9 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 	if err := s.Fits(spec); err != nil {
 		return refuse(err)
 	}
+	if err := s.checkVersions(&spec); err != nil {
+		return refuse(err)
+	}
 	reserved, err := s.reserve(c)
 	if err != nil {
 		return refuse(err)

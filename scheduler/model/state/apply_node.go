@@ -28,7 +28,7 @@ func (s *State) applyNode(c NodeRegistered) Result {
 	node.Host, node.Agent = c.Host, c.Agent
 	node.inherit(old)
 	if node.Agent.Has(FeatureStoredFiles) { // An older agent would never reopen a full share.
-		node.Shares, node.Forgotten = old.Shares, old.Forgotten
+		node.Shares, node.Forgotten, node.Shortage = old.Shares, old.Forgotten, old.Shortage
 	}
 	if old.fencedNow() && !rebooted {
 		node.Fenced, node.FencedBy = old.Fenced, old.FencedBy

@@ -77,6 +77,8 @@ type DataChanged struct {
 	Discard workload.JobID `json:"discard,omitempty"`
 	// Expire drops what nothing needs any more.
 	Expire bool `json:"expire,omitempty"`
+	// Evict drops spare versions, whose place a server's disk needs.
+	Evict []TreeID `json:"evict,omitempty" since:"15"`
 }
 
 // StorePlaced says where new uploads go. Its random Prefix counts only if the state has none.
@@ -108,6 +110,8 @@ func (s *State) applyData(c DataChanged, actor string) Result {
 		s.discardCopies(c.Discard)
 	case c.Expire:
 		s.expireData()
+	case c.Evict != nil:
+		s.evictVersions(c.Evict)
 	}
 	if err != nil {
 		return refuse(err)

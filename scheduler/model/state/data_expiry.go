@@ -13,7 +13,7 @@ const (
 	retryWindow = 24 * workload.HourMillis
 	// copyRetention is how long the copies of an ended job stay, by the market clock.
 	copyRetention = 14 * 24 * workload.HourMillis
-	// submitWindow keeps a replaced version for the jobs that are on their way into the log.
+	// submitWindow is how long a replaced version stays without FeatureKeptVersions.
 	submitWindow = 10 * time.Minute
 	// UploadLife is how long a set's upload stays open without a renewal.
 	UploadLife = 7 * 24 * time.Hour
@@ -40,9 +40,14 @@ func (r readers) add(spec *workload.Spec, who string) {
 }
 
 func (s *State) readers(withFailed bool) readers {
+	return s.readersAmong(func(j *Job) bool { return !s.over(*j) || (withFailed && s.mayRetry(j)) })
+}
+
+// readersAmong covers all services, and the jobs that count.
+func (s *State) readersAmong(counts func(*Job) bool) readers {
 	r := readers{map[string]string{}, map[workload.JobID]bool{}}
 	for _, j := range s.Jobs.Refs() {
-		if j.Spec.Run.HasInputs() && (!s.over(*j) || (withFailed && s.mayRetry(j))) {
+		if j.Spec.Run.HasInputs() && counts(j) {
 			r.add(&j.Spec, "job "+j.ID.String())
 		}
 	}
@@ -115,6 +120,9 @@ func (s *State) IsLive() func(TreeID) bool {
 }
 
 func (s *State) neededVersions(set DataSet, r readers) (kept []SetVersion) {
+	if s.Has(FeatureKeptVersions) {
+		return set.Versions
+	}
 	for i, v := range set.Versions {
 		if i == len(set.Versions)-1 || r.of(set, v) != "" || s.Wall < set.Versions[i+1].At.Add(submitWindow) {
 			kept = append(kept, v)

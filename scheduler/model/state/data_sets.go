@@ -91,9 +91,8 @@ func (s *State) openSetUpload(n SetName, actor string) *workload.Error {
 	u, open := s.Data.Uploads[dir]
 	switch {
 	case open:
-	case len(set.Versions) >= VersionsOfSet:
-		return workload.Errorf(workload.Exhausted, "the data set %s has reached the limit of %d versions", n.Name, VersionsOfSet).
-			Hint("let the jobs with older versions end, or choose another name")
+	case len(s.KeptSet(n).Versions) >= VersionsOfSet:
+		return tooManyVersions(n.Name)
 	case len(set.Versions) == 0 && s.Data.countSets(n.Tenant) >= SetsOfTenant:
 		return workload.Errorf(workload.Exhausted, "tenant %s has reached the limit of %d data sets", n.Tenant, SetsOfTenant).Hint("sluice data delete NAME")
 	default:
@@ -127,13 +126,10 @@ func (s *State) finishSet(u Upload, c UploadFinished) *workload.Error {
 	name := SetName{u.Tenant, u.Set}
 	old := s.Data.Sets[name.SetKey()]
 	newest, _ := old.Find("")
-	others := slices.DeleteFunc(slices.Clone(old.Versions), func(v SetVersion) bool { return v.Tree.Version() == c.Tree.Version() })
-	set := DataSet{name, u.Owner, append(others, SetVersion{c.Tree, s.Wall, newest.Sent + c.Added})}
-	growth := set.Bytes() - old.Bytes()
-	if err := s.CheckShare(u.Tenant, s.Data.SetBytes(u.Tenant)+growth); err != nil && growth > 0 {
+	versions := append(old.without(c.Tree.Version()).Versions, SetVersion{c.Tree, s.Wall, newest.Sent + c.Added})
+	if err := s.putSet(DataSet{name, u.Owner, versions}); err != nil {
 		return err
 	}
-	s.Data.Sets = withEntry(s.Data.Sets, name.SetKey(), set)
 	s.closeUpload(u.Dir)
 	return nil
 }
@@ -145,6 +141,8 @@ type SetDeleted struct {
 	Force bool `json:"force,omitempty"`
 	// Unfinished keeps the versions.
 	Unfinished bool `json:"unfinished,omitempty"`
+	// Version keeps all other versions.
+	Version string `json:"version,omitempty" since:"15"`
 }
 
 func (s *State) deleteSet(c SetDeleted) *workload.Error {
@@ -156,10 +154,13 @@ func (s *State) deleteSet(c SetDeleted) *workload.Error {
 		s.closeUpload(s.Data.SetDir(c.SetName))
 		return nil
 	}
+	if c.Version != "" {
+		return s.deleteVersion(c)
+	}
 	readers := s.readers(!c.Force)
 	for _, v := range set.Versions {
 		if reader := readers.of(set, v); reader != "" {
-			return workload.Errorf(workload.Conflict, "%s needs the data set %s", reader, c.Name).Hint("end it first; if it has failed, add --force")
+			return stillNeeded(reader, c.Name)
 		}
 	}
 	s.Data.Sets = withoutEntries(s.Data.Sets, func(key string, _ DataSet) bool { return key == c.SetKey() })

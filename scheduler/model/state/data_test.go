@@ -15,6 +15,7 @@ func (m *machine) dataChange() *DataChanged {
 	changes := []DataChanged{
 		{Placed: &StorePlaced{Prefix: "p", Bucket: "s3://b"}}, {Open: &set}, {Finish: &UploadFinished{Tree: treeOf(u, "a")}},
 		{Delete: &SetDeleted{SetName: set}}, {Copy: []workload.JobID{m.job()}}, {Discard: m.job()}, {Expire: true},
+		{Delete: &SetDeleted{SetName: set, Version: "a"}}, {Evict: []TreeID{u.TreeID}},
 		{Cache: &CacheReported{m.node(), workload.CacheReport{Cached: []workload.InputKey{"default.set.a"}}}},
 	}
 	return &changes[m.n(0, len(changes)-1)]
@@ -24,9 +25,11 @@ func treeOf(u Upload, content string) workload.Tree {
 	return workload.Tree{Bucket: u.Bucket, Dir: u.Dir, Upload: u.Upload, Manifest: content, Content: content, Bytes: 1}
 }
 
-func stateWithBucket() *State {
+func stateWithBucket() *State { return stateWithBucketAt(SchemaVersion) }
+
+func stateWithBucketAt(version int) *State {
 	s := New()
-	s.Apply(1, Command{At: 1, Wall: 1, Raise: &SchemaRaised{To: SchemaVersion, New: true}})
+	s.Apply(1, Command{At: 1, Wall: 1, Raise: &SchemaRaised{To: version, New: true}})
 	changeData(s, DataChanged{Placed: &StorePlaced{Prefix: "p", Bucket: "s3://b"}})
 	return s
 }
@@ -40,8 +43,8 @@ func uploadVersion(s *State, set SetName, content string) TreeID {
 	return u.TreeID
 }
 
-func TestVersionsStayWhileTheyAreNeeded(t *testing.T) {
-	s, set := stateWithBucket(), SetName{"default", "images"}
+func TestVersionsExpireInLogsOfVersion14(t *testing.T) {
+	s, set := stateWithBucketAt(Version14), SetName{"default", "images"}
 	reading := func(version string) workload.Spec {
 		uploadVersion(s, set, version)
 		return workload.Spec{Tenant: "default", Run: workload.Run{Data: []string{"images@" + version}}}

@@ -124,4 +124,7 @@ const (
 	FeaturePeakDraw        Feature = Version14 // An attempt records its highest measured draw.
 	FeatureRelocations     Feature = Version14 // A plan may ask for the successor of a replica.
 	FeaturePolicyIndex     Feature = Version14 // The state records the entry that last changed the policy.
+
+	FeatureDiskPressure Feature = Version15 // The log records which nodes are short of disk.
+	FeatureKeptVersions Feature = Version15 // An older version of a data set stays until its place is needed, or a person deletes it.
 )

@@ -11,8 +11,9 @@ import (
 type FilesCounted struct {
 	Node workload.NodeID     `json:"node"`
 	Jobs []workload.JobFiles `json:"jobs,omitempty"`
-	// Shares replaces the node's list.
-	Shares []workload.DiskShare `json:"shares,omitempty"`
+	// Shares and Shortage replace those of the node.
+	Shares   []workload.DiskShare  `json:"shares,omitempty"`
+	Shortage workload.DiskShortage `json:"shortage,omitzero" since:"15"`
 }
 
 // ForgottenFiles lets an owner find and delete files that have outlasted the record of their job.
@@ -48,7 +49,7 @@ func (s *State) applyFilesCounted(c FilesCounted) Result {
 	if !slices.EqualFunc(n.Shares, c.Shares, func(a, b workload.DiskShare) bool { return a.Tenant == b.Tenant }) {
 		n.Touched = s.Index // Its plan has the limits of these tenants.
 	}
-	n.Shares = c.Shares
+	n.Shares, n.Shortage = c.Shares, c.Shortage
 	for _, f := range c.Jobs {
 		j, kept := s.Jobs.Get(f.Job)
 		if !kept {
@@ -114,7 +115,7 @@ func (s *State) FilesChanges(node workload.NodeID, r workload.FilesReport) *File
 	if !known || !s.Has(FeatureStoredFiles) {
 		return nil
 	}
-	c := &FilesCounted{Node: node, Shares: n.Shares}
+	c := &FilesCounted{Node: node, Shares: n.Shares, Shortage: n.Shortage}
 	for _, f := range r.Jobs {
 		if s.filesChanged(&n, f, !r.Complete) {
 			c.Jobs = append(c.Jobs, f)
@@ -123,7 +124,11 @@ func (s *State) FilesChanges(node workload.NodeID, r workload.FilesReport) *File
 	if r.Complete {
 		c.Jobs, c.Shares = append(s.missingFiles(&n, r.Jobs), c.Jobs...), r.Shares
 	}
-	if len(c.Jobs) == 0 && slices.EqualFunc(n.Shares, c.Shares, similarShares) {
+	if r.Complete && s.Has(FeatureDiskPressure) {
+		c.Shortage = r.Shortage
+	}
+	similarDisk := n.Shortage.SameNeeds(c.Shortage) && similarSizes(n.Shortage.Free, c.Shortage.Free)
+	if len(c.Jobs) == 0 && similarDisk && slices.EqualFunc(n.Shares, c.Shares, similarShares) {
 		return nil
 	}
 	c.Jobs = c.Jobs[:min(len(c.Jobs), maxCountedJobs)]

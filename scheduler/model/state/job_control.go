@@ -120,6 +120,9 @@ func (s *State) requeueEnded(j Job, c JobSteered, actor string) Result {
 	if err := s.Fits(j.Spec); err != nil {
 		return refuse(err)
 	}
+	if err := s.checkVersions(&j.Spec); err != nil {
+		return refuse(err)
+	}
 	s.Finished = slices.DeleteFunc(slices.Clone(s.Finished), func(id workload.JobID) bool { return id == j.ID })
 	j.Phase, j.Reason, j.Queued = workload.Queued, workload.Why(workload.CodeRequeued, workload.FigBy.Of(actor)), s.At
 	j.Ended, j.ExitCode, j.Failures, j.Key, j.NotBefore = 0, 0, 0, c.Key, max(j.Spec.NotBefore, s.Wall.Add(requeuePause))

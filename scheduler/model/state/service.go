@@ -136,6 +136,9 @@ func (s *State) applyService(c ServiceApplied, actor string) Result {
 	if err := s.roomForService(spec, c.Limits); err != nil {
 		return refuse(err)
 	}
+	if err := s.checkVersions(&spec.Job); err != nil && svc.Replaces(spec) {
+		return refuse(err)
+	}
 	var added int64
 	if svc.Replaces(spec) || svc.YAML.String() != c.YAML {
 		svc.Document = s.newDocument(spec.ReplicaSpec(0), c.YAML, c.MaxDocuments)

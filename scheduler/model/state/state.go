@@ -154,8 +154,9 @@ type Node struct {
 	Drain   *Drain   `json:"drain,omitempty"`
 	Strikes []Strike `json:"strikes,omitempty"`
 	// Shares is what tenants hold of its disk. Forgotten lists its largest files of jobs that the state has dropped.
-	Shares    []workload.DiskShare `json:"shares,omitempty"`
-	Forgotten []ForgottenFiles     `json:"forgotten,omitempty"`
+	Shares    []workload.DiskShare  `json:"shares,omitempty"`
+	Forgotten []ForgottenFiles      `json:"forgotten,omitempty"`
+	Shortage  workload.DiskShortage `json:"shortage,omitzero"`
 	// Touched is the log index of the last change to the node's orders.
 	Touched uint64 `json:"touched"`
 }

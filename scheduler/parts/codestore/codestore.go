@@ -143,6 +143,9 @@ func (s *Store) fetchFromOthers(ctx context.Context, digest, owner string) (stri
 		if err == nil {
 			return folder.Path(digest), nil
 		}
+		if workload.KindOf(err) == workload.Exhausted {
+			return "", err
+		}
 		if workload.KindOf(err) != workload.NotFound {
 			failure = workload.Errorf(workload.Unavailable, "cannot fetch code snapshot %s from %s: %v", digest, address, err)
 		}

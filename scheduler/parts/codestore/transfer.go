@@ -43,7 +43,7 @@ func (s *Store) UploadCode(stream sluicev1.Code_UploadCodeServer) error {
 		return wire.ToStatus(err)
 	}
 	chunks := &namedChunks{stream: stream}
-	digest, err := s.folderOf(owner).Save(wire.CodeChunks(chunks), "")
+	digest, err := guardedFolder{s.folderOf(owner), part.StatDisk}.Save(wire.CodeChunks(chunks), "")
 	if err != nil {
 		return wire.ToStatus(err)
 	}
@@ -79,6 +79,7 @@ func (s *Store) replicate(ctx context.Context, req *sluicev1.CopyCodeRequest) er
 		reached = group.Servers
 	}
 	var copies atomic.Int64
+	var full atomic.Pointer[error]
 	var all sync.WaitGroup
 	for _, server := range reached {
 		if server.ID == group.Self {
@@ -92,6 +93,9 @@ func (s *Store) replicate(ctx context.Context, req *sluicev1.CopyCodeRequest) er
 		all.Go(func() {
 			if _, err := sluicev1.NewCodeClient(conn).CopyCode(ctx, req); err != nil {
 				s.env.Logger.Warn("cannot copy a new code snapshot to a server", "server", server.ID, "err", err)
+				if err := wire.FromStatus(err); workload.KindOf(err) == workload.Exhausted {
+					full.Store(&err)
+				}
 				return
 			}
 			copies.Add(1)
@@ -99,6 +103,9 @@ func (s *Store) replicate(ctx context.Context, req *sluicev1.CopyCodeRequest) er
 	}
 	all.Wait()
 	if n := int(copies.Load()); n <= len(group.Servers)/2 {
+		if err := full.Load(); err != nil {
+			return *err
+		}
 		return workload.Errorf(workload.Unavailable, "only %d of %d servers could store the code", n, len(group.Servers)).Hint("sluice cluster status")
 	}
 	return nil
@@ -170,5 +177,5 @@ func (s *Store) fetch(ctx context.Context, address, digest string, folder code.F
 	if err != nil {
 		return err
 	}
-	return wire.DownloadCode(ctx, conn, &sluicev1.DownloadCodeRequest{Digest: digest}, folder)
+	return wire.DownloadCode(ctx, conn, &sluicev1.DownloadCodeRequest{Digest: digest}, guardedFolder{folder, part.StatDisk})
 }

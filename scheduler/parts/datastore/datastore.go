@@ -50,6 +50,8 @@ type Store struct {
 	location part.Setting[Location]
 	folder   folder
 	pending  pending
+	statDisk func(dir string) (workload.Disk, error)
+	evicting sync.Mutex // It lets one makeRoom run at a time.
 	// sweeping guards the sweepers, and health the leader's updates of state.StoreHealth.
 	sweeping, health   sync.Mutex
 	ofFolder, ofBucket sweeper
@@ -58,6 +60,7 @@ type Store struct {
 // New returns the store of a server.
 func New(env part.Env, cluster Cluster, location part.Setting[Location]) *Store {
 	s := &Store{env: env, cluster: cluster, location: location, folder: folder(filepath.Join(env.Dir, "store"))}
+	s.statDisk = part.StatDisk
 	s.pending.uploads = map[state.TreeID]*pendingUpload{}
 	return s
 }

@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/sluice-project/sluice/workload"
@@ -59,15 +58,15 @@ func (f folder) Remove(_ context.Context, name string) error {
 	return err
 }
 
-// put stores what fill writes, durably, if that is the piece.
-func (f folder) put(dir string, p pieces.Piece, fill func(io.Writer) error) error {
-	if err := f.checkRoom(); err != nil {
+// put stores what fill writes, durably, if that is the piece. room refuses the bytes that do not fit.
+func (f folder) put(dir string, p pieces.Piece, room func(bytes int64) error, fill func(io.Writer) error) error {
+	if err := room(p.Size); err != nil {
 		return err
 	}
 	options := atomicfile.Options{Mode: 0o600, Sync: true, Temp: f.path(incomingDir + "/" + rand.Text())}
 	err := atomicfile.Fill(f.path(p.Path(dir)), options, func(file *os.File) error {
 		sum := sha256.New()
-		if err := fill(&boundedWriter{io.MultiWriter(file, sum), p.Size}); err != nil {
+		if err := fill(&boundedWriter{io.MultiWriter(roomWriter{file, room}, sum), p.Size}); err != nil {
 			return err
 		}
 		if pieces.Digest(sum.Sum(nil)) != p.Digest {
@@ -78,29 +77,25 @@ func (f folder) put(dir string, p pieces.Piece, fill func(io.Writer) error) erro
 	switch {
 	case errors.Is(err, pieces.ErrDamaged):
 		return workload.Errorf(workload.Invalid, "the piece lacks its digest or its size")
+	case workload.KindOf(err) == workload.Exhausted:
+		return err
 	case err != nil:
 		return workload.Errorf(workload.Unavailable, "the server cannot store a piece: %v", err)
 	}
 	return atomicfile.SyncDir(f.path(dir))
 }
 
-// checkRoom refuses pieces long before the log, which may share the disk, lacks room.
-func (f folder) checkRoom() error {
-	var disk syscall.Statfs_t
-	if err := errors.Join(os.MkdirAll(f.path(incomingDir), 0o700), syscall.Statfs(string(f), &disk)); err != nil {
-		return workload.Errorf(workload.Unavailable, "the store's folder: %v", err)
-	}
-	return roomOn(disk)
+// roomWriter asks for room before each write, as other uploads and jobs fill the disk while a piece arrives.
+type roomWriter struct {
+	to   io.Writer
+	room func(bytes int64) error
 }
 
-func roomOn(disk syscall.Statfs_t) error {
-	size, free := int64(disk.Blocks)*int64(disk.Bsize), int64(disk.Bavail)*int64(disk.Bsize)
-	reserve := min(max(size/10, 2<<30), 10<<30, size/2)
-	if free < reserve || disk.Ffree < disk.Files/10 {
-		return workload.Errorf(workload.Exhausted, "the store is full: a server keeps %s of its disk free for the log", workload.FormatBytes(reserve)).
-			Hint("delete data sets, or have an admin move the store to a bucket")
+func (w roomWriter) Write(p []byte) (int, error) {
+	if err := w.room(int64(len(p))); err != nil {
+		return 0, err
 	}
-	return nil
+	return w.to.Write(p)
 }
 
 // dropIncoming removes what a crash has left.

@@ -50,7 +50,8 @@ func (s *Store) watch(location Location) part.Pass {
 
 func (s *Store) probe(ctx context.Context, bucket *place.Bucket) error {
 	if bucket == nil {
-		return s.folder.checkRoom()
+		_, err := s.planRoom(ctx, roomFor(0))
+		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()

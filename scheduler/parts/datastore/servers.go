@@ -132,7 +132,7 @@ func (s *Store) getFromServers(ctx context.Context, dir string, id pieces.ID, to
 }
 
 func (s *Store) keep(dir string, id pieces.ID, data []byte) {
-	err := s.folder.put(dir, pieces.Piece{ID: id, Size: int64(len(data))}, func(w io.Writer) error {
+	err := s.folder.put(dir, pieces.Piece{ID: id, Size: int64(len(data))}, s.fits, func(w io.Writer) error {
 		_, err := w.Write(data)
 		return err
 	})

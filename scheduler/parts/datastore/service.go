@@ -86,13 +86,36 @@ func (s service) DeleteDataSet(ctx context.Context, req *sluicev1.DeleteDataSetR
 	if err != nil {
 		return nil, err
 	}
-	set, err := ownSet(ctx, v, req.GetTenant(), req.GetName())
+	name, version, err := deletionTarget(v, req)
 	if err != nil {
 		return nil, err
 	}
-	change := &state.DataChanged{Delete: &state.SetDeleted{SetName: set, Force: req.GetForce(), Unfinished: req.GetUnfinished()}}
+	set, err := ownSet(ctx, v, req.GetTenant(), name)
+	if err != nil {
+		return nil, err
+	}
+	deletion := state.SetDeleted{SetName: set, Version: version, Force: req.GetForce(), Unfinished: req.GetUnfinished()}
+	change := &state.DataChanged{Delete: &deletion}
 	_, _, err = part.Commit(ctx, s.cluster, state.Command{Request: part.RequestID(ctx, req.GetRequestId(), "delete-data"), Data: change})
-	return &sluicev1.DataSet{Name: set.Name, Tenant: string(set.Tenant)}, err
+	return &sluicev1.DataSet{Name: set.Name, Tenant: string(set.Tenant), Version: version}, err
+}
+
+// deletionTarget splits NAME@VERSION. An older server refuses such a name, whereas it would ignore a new field and
+// delete the whole set.
+func deletionTarget(v *state.View, req *sluicev1.DeleteDataSetRequest) (name, version string, err error) {
+	name, version = workload.SplitInput(req.GetName())
+	switch {
+	case name == req.GetName():
+	case len(version) != workload.VersionDigits:
+		err = workload.FieldErrorf(workload.Invalid, "name", "%.80q names no version", req.GetName()).
+			Hint("write NAME@VERSION with all %d digits, as sluice data list shows them", workload.VersionDigits)
+	case req.GetUnfinished():
+		err = workload.Errorf(workload.Invalid, "an unfinished upload has no version").Hint("leave out the version, or --unfinished")
+	case !v.Has(state.FeatureKeptVersions):
+		err = workload.Errorf(workload.Conflict, "this cluster deletes no single version until all its servers are upgraded").
+			Hint("sluice cluster status; then sluice cluster raise")
+	}
+	return name, version, err
 }
 
 func (s service) OpenUpload(ctx context.Context, req *sluicev1.OpenUploadRequest) (_ *sluicev1.OpenUploadResponse, err error) {
@@ -107,7 +130,17 @@ func (s service) OpenUpload(ctx context.Context, req *sluicev1.OpenUploadRequest
 		return nil, err
 	}
 	usable, err := s.usable(ctx, u)
-	return &sluicev1.OpenUploadResponse{Dir: u.Dir, Upload: u.Upload, Bucket: u.Bucket, Stored: encode(usable)}, err
+	m := &sluicev1.OpenUploadResponse{Dir: u.Dir, Upload: u.Upload, Bucket: u.Bucket, Stored: encode(usable)}
+	if err == nil && !u.Bucket {
+		m.CountFirst, err = s.checkUpload(ctx, u, req, usable)
+	}
+	return m, err
+}
+
+func (s service) CheckRoom(ctx context.Context, req *sluicev1.CheckRoomRequest) (_ *sluicev1.CheckRoomResponse, err error) {
+	defer toStatus(&err)
+	room, err := s.offerRoom(ctx, req.GetBytes())
+	return &sluicev1.CheckRoomResponse{RoomBytes: room}, err
 }
 
 func encode(set map[pieces.Piece]bool) []byte {
@@ -162,7 +195,8 @@ func (s service) PutPiece(stream sluicev1.Data_PutPieceServer) (err error) {
 	if err != nil {
 		return err
 	}
-	err = s.folder.put(req.GetDir(), p, func(w io.Writer) (err error) {
+	room := func(bytes int64) error { return s.makeRoom(ctx, roomFor(bytes)) }
+	err = s.folder.put(req.GetDir(), p, room, func(w io.Writer) (err error) {
 		for err == nil {
 			if _, err = w.Write(chunk.GetData()); err == nil {
 				chunk, err = stream.Recv()
@@ -196,8 +230,14 @@ func (s service) FinishUpload(ctx context.Context, req *sluicev1.FinishUploadReq
 		return nil, err
 	}
 	c.Node, c.Step, c.Path = callingNode(ctx), req.GetStep(), part.Clip(req.GetPath())
+	before, _ := s.cluster.View().Data.Sets[state.SetName{Tenant: u.Tenant, Name: u.Set}.SetKey()].Find("")
 	err = s.commit(ctx, state.DataChanged{Finish: &c})
-	return cmp.Or(s.finished(ctx, req), &sluicev1.DataSet{Name: u.Set, Tenant: string(u.Tenant), Version: c.Tree.Version(), Bytes: c.Tree.Bytes}), err
+	m := &sluicev1.DataSet{Name: u.Set, Tenant: string(u.Tenant), Version: c.Tree.Version(), Bytes: c.Tree.Bytes}
+	m = cmp.Or(s.finished(ctx, req), m)
+	if m.Version != "" && m.Version != before.Tree.Version() {
+		m.Replaces = before.Tree.Version()
+	}
+	return m, err
 }
 
 // finished returns the version that a request has made, or nil.

@@ -32,6 +32,10 @@ type sweeper struct {
 
 // Run keeps this server's folder in step with the log.
 func (s *Store) Run(ctx context.Context) error {
+	return part.Run(ctx, s.sweepLoop, part.Pass(s.yieldRoom).Repeat, s.yieldToFetches().Repeat)
+}
+
+func (s *Store) sweepLoop(ctx context.Context) error {
 	for part.Wait(ctx, nil, sweepEvery) {
 		if _, err := s.Sweep(ctx, false); err != nil && ctx.Err() == nil {
 			s.env.Logger.Warn("cannot tidy the store's folder", "err", err)
@@ -168,7 +172,7 @@ func (s sweep) checkTree(ctx context.Context, tree workload.Tree, stored map[pie
 		if stored[p] {
 			continue
 		}
-		if !s.inBucket && s.folder.checkRoom() != nil { // The sweep must still free room. The next full one fetches the piece.
+		if !s.inBucket && s.fits(p.Size) != nil { // The sweep must still free room. The next full one fetches the piece.
 			continue
 		}
 		if err := get.Verified(ctx, p.ID, &data); err != nil {

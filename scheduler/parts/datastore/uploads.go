@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
@@ -24,7 +25,7 @@ func (s *Store) openSet(ctx context.Context, tenant, name string, size int64) (s
 	if err != nil {
 		return state.Upload{}, err
 	}
-	others := v.Data.SetBytes(set.Tenant) - v.Data.Sets[set.SetKey()].Bytes()
+	others := v.KeptBytesBeside(set)
 	if err := v.CheckShare(set.Tenant, max(size, others+size)); err != nil {
 		return state.Upload{}, err
 	}
@@ -142,15 +143,59 @@ type pending struct {
 type pendingUpload struct {
 	pieces map[pieces.Piece]bool
 	bytes  int64
+	// announced is what the upload has yet to send, and active the time of its last call.
+	announced int64
+	active    time.Time
+	// kept is what must stay of its tenant's sets at the log index keptAt. That sum reads every job too.
+	kept   int64
+	keptAt uint64
+}
+
+// announcedFor is how long a silent upload keeps others from its room.
+const announcedFor = 30 * time.Second
+
+// touch returns the record of an upload that has just called. p.mu is held.
+func (p *pending) touch(u state.Upload) *pendingUpload {
+	if p.uploads[u.TreeID] == nil {
+		p.uploads[u.TreeID] = &pendingUpload{pieces: map[pieces.Piece]bool{}}
+	}
+	own := p.uploads[u.TreeID]
+	own.active = time.Now()
+	return own
+}
+
+// announce notes what an upload will send, and returns what the other running ones have yet to send.
+func (p *pending) announce(v *state.View, u state.Upload, bytes int64) (others int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.dropClosed(v)
+	p.touch(u).announced = bytes
+	for id, other := range p.uploads {
+		if id != u.TreeID && time.Since(other.active) < announcedFor {
+			others += other.announced
+		}
+	}
+	return others
+}
+
+// dropClosed needs p.mu.
+func (p *pending) dropClosed(v *state.View) {
+	maps.DeleteFunc(p.uploads, func(id state.TreeID, _ *pendingUpload) bool {
+		return v.Data.Uploads[id.Dir].TreeID != id && id.Upload <= v.Index
+	})
 }
 
 // minPieceCost is the least that a piece counts for, which bounds their number.
 const minPieceCost = 4 << 10
 
-// loggedBytes returns what the log counts against the share of an upload. p.mu is held.
+// loggedBytes returns what the log counts against the share of an upload, without the versions that its end may drop. p.mu is held.
 func (p *pending) loggedBytes(v *state.View, u state.Upload) int64 {
 	if u.Job == 0 {
-		return v.Data.SetBytes(u.Tenant)
+		own, set := p.uploads[u.TreeID], state.SetName{Tenant: u.Tenant, Name: u.Set}
+		if own.keptAt != v.Index {
+			own.kept, own.keptAt = v.KeptBytesBeside(set)+v.KeptSet(set).Bytes(), v.Index
+		}
+		return own.kept
 	}
 	if p.copiesAt != v.Index {
 		p.copies, p.copiesAt = v.CopyBytes(), v.Index
@@ -161,19 +206,14 @@ func (p *pending) loggedBytes(v *state.View, u state.Upload) int64 {
 func (p *pending) add(v *state.View, u state.Upload, piece pieces.Piece) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.dropClosed(v)
+	own, cost := p.touch(u), max(piece.Size, minPieceCost)
 	total := p.loggedBytes(v, u)
 	for id, counted := range p.uploads {
-		other := v.Data.Uploads[id.Dir]
-		if other.TreeID != id && id.Upload <= v.Index {
-			delete(p.uploads, id)
-		} else if other.Tenant == u.Tenant && (other.Job == 0) == (u.Job == 0) {
+		if other := v.Data.Uploads[id.Dir]; other.Tenant == u.Tenant && (other.Job == 0) == (u.Job == 0) {
 			total += counted.bytes
 		}
 	}
-	if p.uploads[u.TreeID] == nil {
-		p.uploads[u.TreeID] = &pendingUpload{pieces: map[pieces.Piece]bool{}}
-	}
-	own, cost := p.uploads[u.TreeID], max(piece.Size, minPieceCost)
 	if own.pieces[piece] {
 		return nil
 	}
@@ -185,5 +225,6 @@ func (p *pending) add(v *state.View, u state.Upload, piece pieces.Piece) error {
 	}
 	own.pieces[piece] = true
 	own.bytes += cost
+	own.announced = max(own.announced-cost, 0)
 	return nil
 }

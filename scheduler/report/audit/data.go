@@ -1,10 +1,20 @@
 package audit
 
-import "github.com/sluice-project/sluice/scheduler/model/state"
+import (
+	"maps"
+	"slices"
 
-// describeData describes what people do in the store. It returns nil for the work of servers and nodes.
+	"github.com/sluice-project/sluice/scheduler/model/state"
+)
+
+// describeData describes what people do in the store, and evictions. It returns nil for the other work of servers and nodes.
 func describeData(s *state.State, c state.DataChanged) func(state.Result) []Entry {
+	sets := s.Data.Sets
 	switch {
+	case c.Evict != nil:
+		return func(state.Result) []Entry { return describeEvictions(sets, s.Data.Sets) }
+	case c.Delete != nil && c.Delete.Version != "":
+		return fixedEntries(deletedVersion(c.Delete.SetName, c.Delete.Version, ""))
 	case c.Delete != nil && !c.Delete.Unfinished:
 		return fixedEntries(ofTenant(c.Delete.Tenant, newEntry("deleted", "data", c.Delete.Name, "")))
 	case c.Discard != 0:
@@ -12,7 +22,24 @@ func describeData(s *state.State, c state.DataChanged) func(state.Result) []Entr
 	case c.Finish != nil && c.Finish.Node == "" && c.Finish.Tree.Manifest != "":
 		u := s.Data.Uploads[c.Finish.Tree.Dir]
 		before, _ := s.Data.Sets[state.SetName{Tenant: u.Tenant, Name: u.Set}.SetKey()].Find("")
-		return fixedEntries(ofTenant(u.Tenant, newEntry("uploaded", "data", u.Set, "", Field{"version", before.Tree.Version(), c.Finish.Tree.Version()})))
+		version := Field{"version", before.Tree.Version(), c.Finish.Tree.Version()}
+		uploaded := ofTenant(u.Tenant, newEntry("uploaded", "data", u.Set, "", version))
+		return func(state.Result) []Entry { return append(uploaded, describeEvictions(sets, s.Data.Sets)...) }
 	}
 	return nil
+}
+
+func deletedVersion(set state.SetName, version, why string) []Entry {
+	return ofTenant(set.Tenant, newEntry("deleted a version of", "data", set.Name, why, Field{"version", version, ""}))
+}
+
+func describeEvictions(before, after map[string]state.DataSet) (entries []Entry) {
+	for _, key := range slices.Sorted(maps.Keys(before)) {
+		for _, v := range before[key].Versions {
+			if _, kept := after[key].Find(v.Tree.Version()); !kept {
+				entries = append(entries, deletedVersion(before[key].SetName, v.Tree.Version(), "its place was needed")...)
+			}
+		}
+	}
+	return entries
 }

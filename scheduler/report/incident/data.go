@@ -21,7 +21,8 @@ func (l *list) findStoreFaults() {
 			Step: nextstep.Shell("sluice data list")})
 	}
 	if broken := slices.Concat(d.Missing, d.Damaged); len(broken) > 0 {
-		add("damaged", "upload the data sets again; after a change of --store, copy the old bucket's objects or go back to it",
+		add("damaged",
+			"upload the damaged versions again, or delete them; after a change of --store, copy the old bucket's objects or go back to it",
 			"The store has lost pieces of %s%s", subjectOf(broken[0]), andOthers(len(broken)))
 	}
 	if d.Fault != "" { // It explains the nodes' faults too.

@@ -62,6 +62,7 @@ const (
 	CostUnusual    Kind = "cost-unusual"
 	BudgetLow      Kind = "budget-low"
 	NoDiskRoom     Kind = "no-disk-room"
+	DiskPressure   Kind = "disk-pressure"   // A node is about to remove files or stop jobs for room.
 	DataStore      Kind = "data-store"      // The store of data sets and copies is slow, full, absent or damaged.
 	ServerRefuses  Kind = "server-refuses"  // it runs and takes no commands: its clock is wrong, or its log is lost or behind
 	StoreUnreached Kind = "store-unreached" // one server cannot read the policy store
@@ -79,7 +80,7 @@ var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnhear
 	LoginRefused, RefusesOrders, Quarantined, Failing,
 	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, FailsJobs, Maintenance, TargetMissed, FeedLate, FeedUnreadable, ServerLost, BackupFailing,
 	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CheckFailing, CostUnusual, BudgetLow, ServiceDown, UpdateFailed, NodeCloned, NoDiskRoom,
-	DataStore}
+	DataStore, DiskPressure}
 
 // Critical reports whether a limit or a person's order is violated, or nothing is being decided.
 func (k Kind) Critical() bool { return slices.Index(Kinds, k) <= slices.Index(Kinds, PolicyInvalid) }
@@ -252,6 +253,7 @@ func List(f Facts) []Incident {
 	l.findUnheardOrders()
 	l.findOverspending()
 	l.findFullShares()
+	l.findDiskPressure()
 	l.findStoreFaults()
 	l.findServiceFaults()
 	l.found = WithLogState(l.found, f.View)

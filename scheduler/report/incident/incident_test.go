@@ -111,6 +111,11 @@ func TestWhatIsBroken(t *testing.T) {
 			f.View.Policy = config.NewSet(config.Document{Kind: config.KindCalendar, Name: "law", Calendar: ban},
 				config.Document{Kind: config.KindSite, Name: "a", Site: &config.Site{Zone: "UTC"}})
 		}, "ban-unenforced/law -1 Calendar/law|whose territory is not set|policy get Site"},
+		"a node that is short of disk": {func(f *Facts) {
+			n := f.View.Nodes.At("n2")
+			n.Shortage = workload.DiskShortage{Disk: workload.Disk{Size: 1 << 40, Free: 55 << 30}, Pressure: true}
+			f.View.Nodes.Put("n2", n)
+		}, "disk-pressure/n2 -1 n2|is short of disk|job files usage --node n2"},
 		"parked, and on the way": {func(f *Facts) {
 			edit(*f, parked, 0)
 			edit(*f, func(d *state.Device) { d.Use, d.Since = workload.Use{Kind: workload.Draining}, now-5000 }, 1)

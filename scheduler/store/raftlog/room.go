@@ -25,9 +25,8 @@ func diskRoom(dir string) Room {
 	return Room{int64(fs.Bavail) * fs.Bsize, int64(fs.Blocks) * fs.Bsize}
 }
 
-// floor is the room below which a server neither leads nor takes commands: 5 % of
-// the disk, at most 256 MiB. It is back when there is twice as much.
-func (r Room) floor() int64 { return min(r.Size/20, 256<<20) }
+// floor is the room below which a server neither leads nor takes commands. It is back when there is twice as much.
+func (r Room) floor() int64 { return workload.Disk{Size: r.Size}.LogFloor() }
 
 // keeper watches the room on the disk. A log that meets the end of its disk in the
 // middle of a write is out of use until a person has made room and the server was

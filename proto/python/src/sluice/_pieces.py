@@ -6,7 +6,7 @@ import hashlib
 import os
 import struct
 import tarfile
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from pathlib import Path
 
 ENTRY = struct.Struct(">QI32s")
@@ -21,6 +21,12 @@ _BLOCK = 512
 def size(folder: Path) -> int:
     """Returns the bytes of a folder's files."""
     return sum(header.size for header, _ in _entries(folder, folder))
+
+
+def missing(folder: Path, stored: Container[bytes]) -> int:
+    """Returns the bytes of a folder's pieces whose digests the store lacks, with their manifest."""
+    sizes = {hashlib.sha256(piece).digest(): len(piece) for piece in cut(folder)}
+    return sum(length for digest, length in sizes.items() if digest not in stored) + len(sizes) * ENTRY.size
 
 
 def cut(folder: Path) -> Iterator[bytes]:

@@ -9,6 +9,7 @@ import json
 import math
 import os
 import ssl
+import sys
 import time
 import urllib.error
 import urllib.parse
@@ -278,6 +279,9 @@ class Client:
             upload = self._post("data/open", name=name, tenant=tenant, bytes=total)
             entries = _pieces.ENTRY.iter_unpack(base64.b64decode(upload["stored"]))
             stored = {digest: number for number, _, digest in entries}
+            if upload.get("count_first"):  # No older version must go for an upload that cannot fit.
+                missing = _pieces.missing(root, stored)
+                self._post("data/open", name=name, tenant=tenant, bytes=total, missing_bytes=missing)
             manifest = bytearray()
             done = 0
             for piece in _pieces.cut(root):
@@ -294,6 +298,8 @@ class Client:
         listed = hashlib.sha256(manifest).hexdigest()
         self._put_piece(upload, listed, bytes(manifest))
         version = self._post("data/finish", dir=upload["dir"], upload=upload["upload"], manifest=listed)
+        if replaced := version.get("replaces"):
+            print(f"sluice: {name}@{version['version']} replaces {name}@{replaced} for new jobs", file=sys.stderr)
         return f"{name}@{version['version']}"
 
     def list_data(self, *, tenant: str = "") -> list[dict[str, Any]]:
@@ -301,7 +307,7 @@ class Client:
         return list(self.get("data", tenant=tenant)["sets"])
 
     def delete_data(self, name: str, *, tenant: str = "", force: bool = False) -> None:
-        """Deletes a data set that no job or service needs. `force` passes over jobs that have failed."""
+        """Deletes a data set, or one NAME@VERSION, that no job or service needs. `force` passes over failed jobs."""
         self._post("data/delete", name=name, tenant=tenant, force=force, request_id=uuid.uuid4().hex)
 
     def _put_piece(self, upload: Mapping[str, Any], digest: str, piece: bytes) -> None:

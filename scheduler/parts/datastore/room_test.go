@@ -1,0 +1,165 @@
+package datastore
+
+import (
+	"context"
+	"crypto/sha256"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pieces"
+)
+
+const pieceSize = 100_000
+
+var rigDisk = workload.Disk{Size: 1 << 40}
+
+// rig is one server, whose disk has so many bytes free without the store's pieces.
+type rig struct {
+	Cluster
+	t     *testing.T
+	state *state.State
+	store *Store
+	free  int64
+}
+
+func (r *rig) View() *state.View                         { return r.state.View() }
+func (r *rig) Others() []string                          { return nil }
+func (r *rig) WaitApplied(context.Context, uint64) error { return nil }
+
+func (r *rig) Propose(_ context.Context, c state.Command) (uint64, state.Result, error) {
+	result := r.state.Apply(r.state.Index+1, c)
+	return r.state.Index, result, result.Err()
+}
+
+// newRig has room for five pieces, and three versions with four.
+func newRig(t *testing.T) *rig {
+	r := &rig{t: t, state: state.New(), free: rigDisk.StoreFloor() + 5.5*pieceSize}
+	r.state.Apply(1, state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion, New: true}})
+	r.store = New(part.Env{Dir: t.TempDir()}, r, part.Fixed(Location{}))
+	r.store.statDisk = r.statDisk
+	expect.NoError(t, r.store.Prepare(t.Context()))
+	for _, content := range []string{"ab", "ac", "ad"} {
+		r.upload(content)
+	}
+	return r
+}
+
+func (r *rig) statDisk(dir string) (workload.Disk, error) {
+	d := workload.Disk{Size: rigDisk.Size, Free: r.free}
+	_, err := part.StatDisk(dir)
+	filepath.Walk(string(r.store.folder), func(_ string, info fs.FileInfo, _ error) error {
+		if !info.IsDir() {
+			d.Free -= info.Size()
+		}
+		return nil
+	})
+	return d, err
+}
+
+func (r *rig) open(name string) state.Upload {
+	set := state.SetName{Tenant: "default", Name: name}
+	expect.NoError(r.t, r.store.record(r.t.Context(), state.DataChanged{Open: &set}))
+	return r.state.Data.Uploads[r.state.Data.SetDir(set)]
+}
+
+func (r *rig) put(u state.Upload, data []byte) pieces.Piece {
+	p := pieces.Piece{ID: pieces.ID{Upload: u.Upload, Digest: sha256.Sum256(data)}, Size: int64(len(data))}
+	usable, err := r.store.usable(r.t.Context(), u)
+	expect.NoError(r.t, err)
+	for stored := range usable {
+		if stored.Digest == p.Digest {
+			return stored
+		}
+	}
+	room := func(bytes int64) error { return r.store.makeRoom(r.t.Context(), roomFor(bytes)) }
+	expect.NoError(r.t, r.store.folder.put(u.Dir, p, room, func(w io.Writer) error {
+		_, err := w.Write(data)
+		return err
+	}))
+	return p
+}
+
+// upload stores a version with a piece for each letter of its name.
+func (r *rig) upload(content string) {
+	u, manifest := r.open("images"), pieces.Manifest{}
+	for _, letter := range content {
+		manifest = append(manifest, r.put(u, []byte(strings.Repeat(string(letter), pieceSize))))
+	}
+	c, err := r.store.verify(r.t.Context(), u, r.put(u, manifest.Encode()).Digest.String())
+	expect.NoError(r.t, err)
+	c.Tree.Content = content
+	expect.NoError(r.t, r.store.record(r.t.Context(), state.DataChanged{Finish: &c}))
+}
+
+func (r *rig) expectVersions(when string, want ...string) {
+	r.t.Helper()
+	var got []string
+	for _, v := range r.state.Data.Sets["default/images"].Versions {
+		got = append(got, v.Tree.Content)
+	}
+	expect.Equal(r.t, "versions "+when, got, want)
+}
+
+func TestAnUploadEvictsOnlyWhatItNeeds(t *testing.T) {
+	r := newRig(t)
+	r.upload("ae")
+	r.expectVersions("with room", "ab", "ac", "ad", "ae")
+	r.upload("afg")
+	r.expectVersions("on a full disk", "ad", "ae", "afg")
+}
+
+func TestAnUploadThatCannotFitDeletesNothing(t *testing.T) {
+	r := newRig(t)
+	refused := func(name string, count int64) bool {
+		_, err := r.store.checkUpload(t.Context(), r.open(name), &sluicev1.OpenUploadRequest{MissingBytes: count * pieceSize}, nil)
+		return workload.KindOf(err) == workload.Exhausted
+	}
+	got := []bool{refused("large", 4), refused("fitting", 3), refused("parallel", 1)}
+	expect.Equal(t, "refusals of a large, a fitting and a parallel upload", got, []bool{true, false, true})
+	expect.Equal(t, "open uploads", len(r.state.Data.Uploads), 1)
+	r.expectVersions("before the first piece", "ab", "ac", "ad")
+}
+
+func TestAPieceStopsWhenTheDiskFillsMeanwhile(t *testing.T) {
+	r := newRig(t)
+	err := r.store.folder.put("dir", pieces.Piece{Size: pieceSize}, r.store.fits, func(w io.Writer) error {
+		r.free -= pieceSize
+		_, err := w.Write(make([]byte, pieceSize))
+		return err
+	})
+	expect.Equal(t, "the error", workload.KindOf(err), workload.Exhausted)
+}
+
+func TestOlderVersionsGiveWayToJobs(t *testing.T) {
+	r := newRig(t)
+	r.free = rigDisk.JobFloor()
+	r.store.yieldRoom(t.Context())
+	r.expectVersions("if they would not help", "ab", "ac", "ad")
+	r.free = rigDisk.FetchFloor() + 3.5*pieceSize
+	r.store.yieldRoom(t.Context())
+	r.expectVersions("if one helps", "ac", "ad")
+}
+
+func TestOlderVersionsGiveWayToAFetchOnTheirDisk(t *testing.T) {
+	r := newRig(t)
+	pass, needs := r.store.yieldToFetches(), r.free-3.5*pieceSize
+	r.state.Data.Faults = map[workload.NodeID][]workload.TransferFault{"n1": {{}}}
+	waitOn := func(disk workload.Disk) {
+		r.state.Nodes.Put("n1", state.Node{ID: "n1", Shortage: workload.DiskShortage{Disk: disk, FetchNeeds: needs}})
+		pass(t.Context())
+	}
+	waitOn(workload.Disk{Size: 2 * rigDisk.Size})
+	r.expectVersions("for another disk", "ab", "ac", "ad")
+	waitOn(rigDisk)
+	r.free -= pieceSize
+	waitOn(rigDisk)
+	r.expectVersions("once the fetch runs", "ac", "ad")
+}

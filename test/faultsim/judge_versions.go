@@ -1,0 +1,52 @@
+package faultsim
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+)
+
+// Each version takes versionBytes, and the tenant's share holds versionsInShare.
+const (
+	versionBytes    = 1 << 20
+	versionsInShare = 3
+)
+
+// judgeVersions holds ruleSets after a command.
+func (w *world) judgeVersions(c state.Command) {
+	before, now := w.bucket.versions, []string(nil)
+	for _, v := range w.state.Data.Sets[imageSet.SetKey()].Versions {
+		now = append(now, imageSet.Name+"@"+v.Tree.Version())
+	}
+	w.bucket.versions = now
+	for _, j := range w.jobsWhere(func(j *state.Job) bool { return !j.Phase.Final() && len(j.Spec.Run.Data) > 0 }) {
+		if !slices.Contains(now, j.Spec.Run.Data[0]) {
+			w.fail(ruleSets, "job %d waits for %s, and the store has %v", j.ID, j.Spec.Run.Data[0], now)
+		}
+	}
+	if len(now) > versionsInShare {
+		w.fail(ruleSets, "got the versions %v, want at most %d", now, versionsInShare)
+	}
+	for i, version := range before {
+		if !slices.Contains(now, version) {
+			w.judgeLostVersion(c, before, i)
+		}
+	}
+}
+
+func (w *world) judgeLostVersion(c state.Command, before []string, lost int) {
+	unnamed := func(version string) bool {
+		return len(w.jobsWhere(func(j *state.Job) bool { return slices.Contains(j.Spec.Run.Data, version) })) == 0
+	}
+	switch first := slices.IndexFunc(before, unnamed); {
+	case c.Data != nil && c.Data.Delete != nil && c.Data.Delete.Version == "":
+	case c.Data != nil && c.Data.Delete != nil && imageSet.Name+"@"+c.Data.Delete.Version == before[lost]:
+		w.cover["data: version deleted"]++
+	case len(w.bucket.versions) < versionsInShare:
+		w.fail(ruleSets, "%s went, although nothing needed its place", before[lost])
+	case first >= 0 && first != lost:
+		w.fail(ruleSets, "%s went, want %s", before[lost], before[first])
+	default:
+		w.cover["data: version evicted"]++
+	}
+}
