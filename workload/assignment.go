@@ -56,6 +56,8 @@ type MineOrder struct {
 	PowerCap  int64      `json:"power_cap,omitempty"`
 	Hashrate  int64      `json:"hashrate"` // milli-hashes/s the profile expects
 	Watts     BoardWatts `json:"watts"`    // at the board, as the profile expects
+	// OwnWatts is the draw of this very device, or 0 if that is Watts. A change of it restarts no miner.
+	OwnWatts BoardWatts `json:"own_watts,omitempty"`
 	// Isolation of the process; empty = ProfileStrict.
 	Isolation Profile `json:"isolation,omitempty"`
 	// SHA256 of the program, in hexadecimal; empty = any. API says how the miner
@@ -69,6 +71,14 @@ type MineOrder struct {
 	Fan int `json:"fan,omitempty"`
 	// Spares stand in an ASIC's further slots, so that it fails over without a restart.
 	Spares []SparePool `json:"spares,omitempty"`
+}
+
+// Draw returns the watts with which the order counts under caps and ramps.
+func (o *MineOrder) Draw() BoardWatts {
+	if o.OwnWatts > 0 {
+		return o.OwnWatts
+	}
+	return o.Watts
 }
 
 // Clocks are settings of a GPU in MHz. A zero leaves that setting to the device.

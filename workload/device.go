@@ -166,7 +166,7 @@ type Sample struct {
 	Arrived Instant `json:"-"`
 	// Setting names the power mode and target of a device that has its own. Rated is the rate
 	// that the device says it should reach: 0 where it does not say, negative where the setting
-	// holds it lower on purpose. Both stay on the node.
+	// holds it lower on purpose. Setting stays on the node.
 	Setting string `json:"-"`
 	Rated   int64  `json:"-"`
 	// BoardFault names the dead, missing or weak hash boards of a machine that hashes. It stays on the node.

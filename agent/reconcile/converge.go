@@ -215,6 +215,8 @@ func (s *step) serve(a workload.Assignment, granted []workload.Assignment) {
 	if busy {
 		if run.Kind == workload.Mining && run.Phase == RunRunning && !a.Hold && run.Epochs[0] < a.Epoch && s.fits(run, a) {
 			s.takeOver(run, a)
+		} else if run.Kind == workload.Mining && run.Phase == RunRunning && run.Epochs[0] == a.Epoch && a.Mine != nil {
+			s.updateDraw(run, a)
 		}
 		if run.Kind == workload.Training && run.Phase == RunRunning && run.Devices[0] == a.Device && s.fits(run, a) && steered(run.Train, a.Train) {
 			s.pace(run, a.Train)
@@ -262,6 +264,19 @@ func (s *step) takeOver(run Run, a workload.Assignment) {
 	s.begun(run, "", workload.KeptRunning)
 }
 
+// updateDraw counts a running miner with another draw. The node's share of a cap rests on that figure.
+func (s *step) updateDraw(run Run, a workload.Assignment) {
+	watts := a.Mine.Draw()
+	if watts == 0 || watts == draw(run) || !s.fits(run, a) {
+		return
+	}
+	run.Mine = new(*run.Mine)
+	run.Mine.OwnWatts = watts
+	s.Runs[run.ID] = run
+	s.most = nil
+	s.do(Adopt{Run: run})
+}
+
 // steered reports whether an order differs in what may change while a job runs.
 func steered(was, now *workload.TrainOrder) bool {
 	return was.PowerCap != now.PowerCap || was.Spec.Limits.Time != now.Spec.Limits.Time || was.Suspended != now.Suspended || was.Paused != now.Paused
@@ -284,7 +299,7 @@ func (s *step) startMining(a workload.Assignment) {
 	w := s.waitFor(a)
 	// A lease ends up to curfewSlack early, and its miner must not start again for that moment.
 	banned := s.Banned(s.now, a.StopGrace+2*curfewSlack)
-	if a.Barred != "" || s.barred(a.Device) || s.now.Boot < w.until || banned || a.Lease <= 0 || s.hot[a.Device] || !s.fitsCap(s.now, a.Mine.Watts, a.StopGrace) {
+	if a.Barred != "" || s.barred(a.Device) || s.now.Boot < w.until || banned || a.Lease <= 0 || s.hot[a.Device] || !s.fitsCap(s.now, a.Mine.Draw(), a.StopGrace) {
 		return
 	}
 	if !s.mayStart(a) {

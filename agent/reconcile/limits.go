@@ -20,7 +20,7 @@ func (s State) alone(now Now) bool { return s.Heard < 0 || now.Boot-s.Heard > Al
 func draw(r Run) workload.BoardWatts {
 	switch {
 	case r.Mine != nil:
-		return r.Mine.Watts
+		return r.Mine.Draw()
 	case r.Train != nil:
 		return r.Train.Watts * workload.BoardWatts(len(r.Devices))
 	}

@@ -205,3 +205,19 @@ func TestAReleaseEndsTheBackOff(t *testing.T) {
 	st.then("", Tick{})
 	st.then("persist\nstart m0-e5-s2 [n1/0] epochs [5] until 1h19m50s", Released{Device: "n1/0"})
 }
+
+func TestANodeAloneCountsEachMinersOwnDraw(t *testing.T) {
+	st := begin(t)
+	st.now.Speed = 1
+	st.s, _ = Step(st.s, st.plan(plan(5, drawing(mine(0, 5), 200), drawing(mine(1, 5), 200))), st.now)
+	for _, id := range st.s.RunIDs() {
+		st.s, _ = Step(st.s, Started{Run: id}, st.now)
+	}
+	hungry := drawing(mine(0, 5), 200)
+	hungry.Mine.OwnWatts = 300
+	p := plan(6, hungry, drawing(mine(1, 5), 200))
+	p.Caps = []workload.Cap{{Window: workload.Window{From: 5_120_000, Until: 5_240_000, Name: "call"}, Watts: 450}}
+	st.s, _ = Step(st.s, st.plan(p), st.now)
+	st.now.Market, st.now.Boot = 5_121_000, st.now.Boot+121*time.Second
+	st.then("stop m1-e5-s2 SIGTERM 5s: no leader answers, and the node's share of a power cap is used up", Tick{})
+}

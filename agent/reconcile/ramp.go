@@ -73,7 +73,7 @@ func (s *step) mayStart(a workload.Assignment) bool {
 		s.waiting[a.Device] = true
 		return false
 	}
-	watts := a.Mine.Watts
+	watts := a.Mine.Draw()
 	if c := s.credits[a.Device]; s.now.Boot <= c.until {
 		watts -= c.watts
 	}
@@ -96,8 +96,8 @@ func (s *step) changeMiningOrder(run Run, a workload.Assignment) bool {
 	case steered != mining.ControlsDevice(*a.Mine), !steered && a.Epoch != run.Epochs[0]:
 		return false // A reassigned GPU is back at its previous draw within a second.
 	case run.Phase == RunStopping:
-	case a.Mine.Watts < run.Mine.Watts || s.spendRamp(a.Device, a.Mine.Watts):
-		s.relieve(run, "its order has changed", a.Mine.Watts)
+	case a.Mine.Draw() < run.Mine.Draw() || s.spendRamp(a.Device, a.Mine.Draw()):
+		s.relieve(run, "its order has changed", a.Mine.Draw())
 	case unsignedSpare:
 		return false
 	}
@@ -147,8 +147,8 @@ func (s *step) renewControllers() {
 		case s.now.Boot >= s.waits[run.Devices[0]].until:
 			why = run.Ailing
 		}
-		if why != "" && s.spendRamp(run.Devices[0], run.Mine.Watts) {
-			s.relieve(run, why, run.Mine.Watts)
+		if why != "" && s.spendRamp(run.Devices[0], run.Mine.Draw()) {
+			s.relieve(run, why, run.Mine.Draw())
 		}
 	}
 }
@@ -159,7 +159,7 @@ func (s *step) creditEndedRun(run Run, e Exited) {
 	if run.Train != nil {
 		watts = run.Train.Watts
 	} else if watts == 0 && e.Cause == CauseOrder && run.Mine != nil && !mining.ControlsDevice(*run.Mine) {
-		watts = run.Mine.Watts
+		watts = run.Mine.Draw()
 	}
 	for _, d := range run.Devices {
 		s.credits[d] = credit{watts, s.now.Boot + creditTTL}

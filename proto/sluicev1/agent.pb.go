@@ -2545,7 +2545,8 @@ type Sample struct {
 	NodeWatts       int64  `protobuf:"varint,90,opt,name=node_watts,json=nodeWatts,proto3" json:"node_watts,omitempty"` // the device's share of its node's own draw; 0 = not measured
 	Verdict         string `protobuf:"bytes,91,opt,name=verdict,proto3" json:"verdict,omitempty"`                       // see Gpu.verdict; empty from older agents
 	Hot             bool   `protobuf:"varint,92,opt,name=hot,proto3" json:"hot,omitempty"`
-	BoardsPpm       int64  `protobuf:"varint,95,opt,name=boards_ppm,json=boardsPpm,proto3" json:"boards_ppm,omitempty"` // the share of an ASIC's hash boards that work; 0 unless some are dead
+	BoardsPpm       int64  `protobuf:"varint,95,opt,name=boards_ppm,json=boardsPpm,proto3" json:"boards_ppm,omitempty"`               // the share of an ASIC's hash boards that work; 0 unless some are dead
+	RatedHashrate   int64  `protobuf:"zigzag64,96,opt,name=rated_hashrate,json=ratedHashrate,proto3" json:"rated_hashrate,omitempty"` // milli-hashes/s that an ASIC says it should reach; 0 = unknown, -1 = its mode holds it lower
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2730,6 +2731,13 @@ func (x *Sample) GetHot() bool {
 func (x *Sample) GetBoardsPpm() int64 {
 	if x != nil {
 		return x.BoardsPpm
+	}
+	return 0
+}
+
+func (x *Sample) GetRatedHashrate() int64 {
+	if x != nil {
+		return x.RatedHashrate
 	}
 	return 0
 }
@@ -3892,7 +3900,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\asave_ms\x18\x06 \x01(\x03R\x06saveMs\x12\x14\n" +
 	"\x05parts\x18\a \x01(\x05R\x05parts\x12\x12\n" +
 	"\x04held\x18\b \x03(\x05R\x04held\x12\x16\n" +
-	"\x06answer\x18\t \x01(\bR\x06answer\"\x8c\x05\n" +
+	"\x06answer\x18\t \x01(\bR\x06answer\"\xb3\x05\n" +
 	"\x06Sample\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +
@@ -3920,7 +3928,8 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\averdict\x18[ \x01(\tR\averdict\x12\x10\n" +
 	"\x03hot\x18\\ \x01(\bR\x03hot\x12\x1d\n" +
 	"\n" +
-	"boards_ppm\x18_ \x01(\x03R\tboardsPpm\"\xe3\x03\n" +
+	"boards_ppm\x18_ \x01(\x03R\tboardsPpm\x12%\n" +
+	"\x0erated_hashrate\x18` \x01(\x12R\rratedHashrate\"\xe3\x03\n" +
 	"\rWorkloadEvent\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +

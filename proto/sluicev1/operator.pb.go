@@ -758,6 +758,7 @@ type SiteStatus struct {
 	EnergyMicroPerKwh        int64                  `protobuf:"varint,5,opt,name=energy_micro_per_kwh,json=energyMicroPerKwh,proto3" json:"energy_micro_per_kwh,omitempty"`
 	EnergyKnown              bool                   `protobuf:"varint,6,opt,name=energy_known,json=energyKnown,proto3" json:"energy_known,omitempty"`
 	WattsEstimated           bool                   `protobuf:"varint,30,opt,name=watts_estimated,json=wattsEstimated,proto3" json:"watts_estimated,omitempty"` // part of now_w is reckoned: nobody measures it
+	EstimatedW               int64                  `protobuf:"varint,131,opt,name=estimated_w,json=estimatedW,proto3" json:"estimated_w,omitempty"`            // the part of now_w that nobody measures
 	LegalEntity              string                 `protobuf:"bytes,7,opt,name=legal_entity,json=legalEntity,proto3" json:"legal_entity,omitempty"`
 	Highest                  *HighestDraw           `protobuf:"bytes,8,opt,name=highest,proto3" json:"highest,omitempty"` // The first of demand_charges. It is absent if there is none.
 	DemandCharges            []*HighestDraw         `protobuf:"bytes,53,rep,name=demand_charges,json=demandCharges,proto3" json:"demand_charges,omitempty"`
@@ -848,6 +849,13 @@ func (x *SiteStatus) GetWattsEstimated() bool {
 		return x.WattsEstimated
 	}
 	return false
+}
+
+func (x *SiteStatus) GetEstimatedW() int64 {
+	if x != nil {
+		return x.EstimatedW
+	}
+	return 0
 }
 
 func (x *SiteStatus) GetLegalEntity() string {
@@ -11148,6 +11156,7 @@ type PowerZone struct {
 	// where nothing is recorded.
 	Watts         []int64 `protobuf:"varint,20,rep,packed,name=watts,proto3" json:"watts,omitempty"`
 	Caps          []int64 `protobuf:"varint,21,rep,packed,name=caps,proto3" json:"caps,omitempty"`
+	EstimatedW    int64   `protobuf:"varint,22,opt,name=estimated_w,json=estimatedW,proto3" json:"estimated_w,omitempty"` // the part of now_w that nobody measures, with silent_w
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -11264,6 +11273,13 @@ func (x *PowerZone) GetCaps() []int64 {
 		return x.Caps
 	}
 	return nil
+}
+
+func (x *PowerZone) GetEstimatedW() int64 {
+	if x != nil {
+		return x.EstimatedW
+	}
+	return 0
 }
 
 // PowerOrder is a document that bounds what devices may draw or do.
@@ -12236,7 +12252,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05watts\x18\x02 \x01(\x03R\x05watts\x12/\n" +
 	"\x14earns_micro_per_hour\x18\x03 \x01(\x03R\x11earnsMicroPerHour\x12\x17\n" +
 	"\afrom_ms\x18\x04 \x01(\x03R\x06fromMs\x12\x19\n" +
-	"\buntil_ms\x18\x05 \x01(\x03R\auntilMs\"\xa5\x05\n" +
+	"\buntil_ms\x18\x05 \x01(\x03R\auntilMs\"\xc7\x05\n" +
 	"\n" +
 	"SiteStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
@@ -12245,7 +12261,9 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05now_w\x18\x04 \x01(\x03R\x04nowW\x12/\n" +
 	"\x14energy_micro_per_kwh\x18\x05 \x01(\x03R\x11energyMicroPerKwh\x12!\n" +
 	"\fenergy_known\x18\x06 \x01(\bR\venergyKnown\x12'\n" +
-	"\x0fwatts_estimated\x18\x1e \x01(\bR\x0ewattsEstimated\x12!\n" +
+	"\x0fwatts_estimated\x18\x1e \x01(\bR\x0ewattsEstimated\x12 \n" +
+	"\vestimated_w\x18\x83\x01 \x01(\x03R\n" +
+	"estimatedW\x12!\n" +
 	"\flegal_entity\x18\a \x01(\tR\vlegalEntity\x120\n" +
 	"\ahighest\x18\b \x01(\v2\x16.sluice.v1.HighestDrawR\ahighest\x12=\n" +
 	"\x0edemand_charges\x185 \x03(\v2\x16.sluice.v1.HighestDrawR\rdemandCharges\x12.\n" +
@@ -13277,7 +13295,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x06energy\x18\x06 \x03(\v2\x14.sluice.v1.PriceStepR\x06energy\x12*\n" +
 	"\x05lines\x18\a \x03(\v2\x14.sluice.v1.PriceLineR\x05lines\x12\x1a\n" +
 	"\bcurrency\x18\b \x01(\tR\bcurrency\x12\x17\n" +
-	"\astop_ms\x18\t \x01(\x03R\x06stopMs\"\xa2\x02\n" +
+	"\astop_ms\x18\t \x01(\x03R\x06stopMs\"\xc3\x02\n" +
 	"\tPowerZone\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04hall\x18\x02 \x01(\tR\x04hall\x12\x12\n" +
@@ -13291,7 +13309,9 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\adevices\x18\n" +
 	" \x01(\x03R\adevices\x12\x14\n" +
 	"\x05watts\x18\x14 \x03(\x03R\x05watts\x12\x12\n" +
-	"\x04caps\x18\x15 \x03(\x03R\x04caps\"\x80\x02\n" +
+	"\x04caps\x18\x15 \x03(\x03R\x04caps\x12\x1f\n" +
+	"\vestimated_w\x18\x16 \x01(\x03R\n" +
+	"estimatedW\"\x80\x02\n" +
 	"\n" +
 	"PowerOrder\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +

@@ -111,7 +111,7 @@ func SampleToProto(s workload.Sample) *pb.Sample {
 	return &pb.Sample{Device: string(s.Device), AtMs: int64(s.At), Watts: int64(s.Watts), MilliC: s.MilliC, UtilisationPpm: int64(s.Utilisation), MemoryUsed: s.MemoryUsed, Vitals: vitalsToProto(s.Vitals),
 		Hashrate: s.Hashrate, Accepted: s.Accepted, Rejected: s.Rejected, ProcessHashrate: s.ProcessHashrate, Sim: s.Sim, AgeMs: s.Age, Pool: s.Pool, NoPool: s.NoPool,
 		UsualHashrate: s.Shortfall.Usual, MissingHashrate: s.Shortfall.Missing, LowSinceMs: int64(s.Shortfall.Since), NodeWatts: int64(s.NodeWatts),
-		Verdict: string(s.Verdict), Hot: s.Hot, BoardsPpm: int64(s.Boards)}
+		Verdict: string(s.Verdict), Hot: s.Hot, BoardsPpm: int64(s.Boards), RatedHashrate: s.Rated}
 }
 
 // SampleFromProto converts a sample.
@@ -120,6 +120,7 @@ func SampleFromProto(s *pb.Sample) workload.Sample {
 		Utilisation: workload.PPM(s.GetUtilisationPpm()), MemoryUsed: s.GetMemoryUsed(), Hashrate: s.GetHashrate(), Accepted: s.GetAccepted(),
 		Rejected: s.GetRejected(), ProcessHashrate: s.GetProcessHashrate(), Sim: s.GetSim(), Age: max(s.GetAgeMs(), 0), Pool: clip(s.GetPool()), NoPool: s.GetNoPool(),
 		NodeWatts: clampNodeWatts(s.GetNodeWatts()), Verdict: workload.Verdict(clip(s.GetVerdict())), Hot: s.GetHot(),
+		Rated:     max(s.GetRatedHashrate(), -1),
 		Boards:    min(max(workload.PPM(s.GetBoardsPpm()), 0), workload.One),
 		Shortfall: workload.Shortfall{Usual: max(s.GetUsualHashrate(), 0), Missing: max(min(s.GetMissingHashrate(), s.GetUsualHashrate()), 0), Since: workload.Instant(s.GetLowSinceMs())}}
 }

@@ -27,7 +27,7 @@ func (o *operator) GetPower(ctx context.Context, req *sluicev1.GetPowerRequest) 
 	}
 	for _, d := range o.core.Draws.Summary(v).Draws(now) {
 		z := &sluicev1.PowerZone{Site: string(d.Site), Hall: string(d.Hall), Rack: string(d.Rack), NowW: d.Watts, CapW: d.CapW, CapBy: d.CapBy,
-			ShedW: d.Sheddable, SilentW: d.Silent, Devices: d.Devices}
+			ShedW: d.Sheddable, SilentW: d.Silent, EstimatedW: d.Estimated(), Devices: d.Devices}
 		past := record(d.Place)
 		if metering.Excess(d.Watts, d.CapW) > 0 {
 			z.OverSinceMs = int64(cmp.Or(past.OverSince, now))

@@ -60,6 +60,7 @@ func (o *operator) describeGroup(ctx context.Context, m *sluicev1.Status) {
 // addFleet adds up what the devices do, draw and earn.
 func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 	drawn, estimated := map[workload.SiteName]int64{}, map[workload.SiteName]bool{}
+	estimatedWatts := map[workload.SiteName]int64{}
 	booked, halls := map[workload.SiteName]int64{}, map[workload.SiteName]map[workload.HallName]int64{}
 	for d := range v.Policy.OfKind(config.KindSite) {
 		name := workload.SiteName(d.Name)
@@ -87,6 +88,7 @@ func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 			in[g.Hall] += g.Watts
 		}
 		estimated[g.Site] = estimated[g.Site] || g.Estimated
+		estimatedWatts[g.Site] += g.EstimatedWatts
 		m.PowerW.Now += g.Watts
 		money.Add(b.Money)
 		m.Sim = m.Sim || g.Sim
@@ -96,7 +98,7 @@ func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 	m.AiSharePpm = workload.MulDiv(training, int64(workload.One), m.Devices.Trainable, workload.Down)
 	capped, caps := len(drawn) > 0, int64(0)
 	for _, name := range slices.Sorted(maps.Keys(drawn)) {
-		s := &sluicev1.SiteStatus{Name: string(name), NowW: drawn[name], WattsEstimated: estimated[name]}
+		s := &sluicev1.SiteStatus{Name: string(name), NowW: drawn[name], WattsEstimated: estimated[name], EstimatedW: estimatedWatts[name]}
 		var price *int64
 		if s.EnergyMicroPerKwh, s.EnergyKnown = v.EnergyPrice(name); s.EnergyKnown {
 			price = &s.EnergyMicroPerKwh

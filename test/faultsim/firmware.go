@@ -123,6 +123,9 @@ func (m *machine) addDetails(s *workload.Sample) {
 	if m.unmetered {
 		s.Watts = -1
 	}
+	if order != nil {
+		s.Rated = valueIf(m.namesMode && m.level < 1, -1, int64(m.modes[order.Algorithm].rate*m.level*1000))
+	}
 	switch {
 	case order == nil:
 	case m.hung && m.kind == workload.GPU: // Its miner repeats the last rate.

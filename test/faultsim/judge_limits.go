@@ -117,7 +117,7 @@ func (n *node) checkShareOfCaps() {
 		if m.trains() {
 			train += m.proc.run.Train.Watts
 		} else if m.busy() {
-			mine += n.metas[m.proc.run.ID].Mine.Watts
+			mine += n.metas[m.proc.run.ID].Mine.Draw()
 		}
 	}
 	for _, c := range n.disk.plan.Caps {

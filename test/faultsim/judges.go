@@ -53,9 +53,14 @@ func (w *world) judgeThroughout() {
 			w.checkCordons()
 			w.checkIncidents()
 		}
-		maps.DeleteFunc(w.doubts, func(_ doubtKey, s span) bool { return s.until != w.now })
+		w.dropSettledDoubts()
 		return true
 	})
+}
+
+// dropSettledDoubts forgets the doubts that the present look has not renewed.
+func (w *world) dropSettledDoubts() {
+	maps.DeleteFunc(w.doubts, func(_ doubtKey, s span) bool { return s.until != w.now })
 }
 
 // doubt notes that a rule is broken now. The run fails if every look finds that for longer than timeout.

@@ -76,6 +76,10 @@ type machine struct {
 	hung, lacksBoard bool
 	// A machine that crawls has a twentieth of its rate at full draw, until its next start.
 	crawls bool
+	// level is the share of its rate and draw that its power mode gives. 0 is the normal mode, of which it says nothing.
+	level float64
+	// namesMode says that it reports a low mode by its name, and not by its rate.
+	namesMode bool
 	// A hot one lacks cooling, and an unheard one works on without answering its agent.
 	hot, unheard bool
 	rented       bool // Somebody else uses it.
@@ -123,6 +127,9 @@ func (m *machine) order() *workload.MineOrder {
 // steady returns what the machine does on an algorithm once it is warm.
 func (m *machine) steady(algorithm string) mode {
 	now := m.modes[algorithm]
+	if m.level > 0 {
+		now = mode{now.rate * m.level, now.watts * m.level}
+	}
 	if m.crawls {
 		return mode{now.rate / 20, now.watts}
 	}

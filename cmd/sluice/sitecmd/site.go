@@ -135,7 +135,7 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 			"Unreachable nodes keep to their share by themselves. The power cap applies in\n" +
 			"addition to the site's cap and calendars. It is stored as Override/curtail-SITE,\n" +
 			"and lasts until --for has passed or you run `sluice site resume`.\n\n" +
-			"With --within, the command ends once the measured draw is below the power cap,\n" +
+			"With --within, the command ends once the site's draw is below the power cap,\n" +
 			"and fails if that takes longer. With --response-time, the curtailment's proof\n" +
 			"says \"not kept\" if the draw is above the power cap after that time.",
 		Example: "  sluice site curtail --to 1MW --for 1h --within 10m --reason \"grid emergency\"\n  sluice site curtail --hall air --rack r1 --to 6kW",
@@ -216,14 +216,16 @@ func waitForPowerLimit(ctx context.Context, a *command.App, siteName string, lim
 			limit = min(limit, site.GetCapW())
 		}
 		draw := display.DrawOfCap(site.GetNowW(), limit)
+		estimate := describeEstimate(site)
 		switch below := site.GetNowW() >= 0 && site.GetNowW() <= limit; {
 		case below && since.IsZero():
 			since = now
 		case below && now.Sub(since) >= settleTime:
-			fmt.Fprintf(a.Err, "%s draws %s after %s\n", siteName, draw, display.Duration(since.Sub(began).Milliseconds()))
+			fmt.Fprintf(a.Err, "%s draws %s after %s%s\n", siteName, draw, display.Duration(since.Sub(began).Milliseconds()), estimate)
 			return command.ErrDone
 		case !below && now.Sub(began) > timeout:
-			return workload.Errorf(workload.Exhausted, "%s still draws %s after %s", siteName, draw, display.Duration(now.Sub(began).Milliseconds())).
+			waited := display.Duration(now.Sub(began).Milliseconds())
+			return workload.Errorf(workload.Exhausted, "%s still draws %s after %s%s", siteName, draw, waited, estimate).
 				Hint("%s", explainOverCap(ctx, c, siteName))
 		case !below:
 			since = time.Time{}
@@ -234,6 +236,17 @@ func waitForPowerLimit(ctx context.Context, a *command.App, siteName string, lim
 		return nil
 	}
 	return err
+}
+
+// describeEstimate returns a clause on the part of a site's draw that nobody measures, or "" if there is none.
+func describeEstimate(site *sluicev1.SiteStatus) string {
+	switch {
+	case site.GetEstimatedW() > 0:
+		return "; " + display.Watts(site.GetEstimatedW()) + " of the draw is estimated"
+	case site.GetWattsEstimated(): // An older server gives no figure.
+		return "; part of the draw is estimated"
+	}
+	return ""
 }
 
 // curtailmentsToEnd returns the names of the curtailments that hold for exactly a place, or else the place's usual

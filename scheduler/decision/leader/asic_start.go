@@ -26,6 +26,7 @@ const (
 type asicStart struct {
 	option market.Option
 	warmup time.Duration
+	mode   asicMode
 
 	began   workload.Instant // The machine last started then, by an order or by itself.
 	changed workload.Instant // Its rate was last full, or rose, then.
@@ -53,6 +54,10 @@ func (a *asicStart) settled(values *valuer, d *state.Device, s workload.Sample, 
 	}
 	a.follow(s.Hashrate, now)
 	mode := a.option.Mode
+	rated := market.ReadingOf(&s).Rated
+	if rated > 0 {
+		mode.Hashrate = min(mode.Hashrate, rated)
+	}
 	if mode.Hashrate > 0 && a.rate >= fullRate.Of(mode.Hashrate, workload.Down) && !falls(s.Hashrate, mode.Hashrate) {
 		a.changed, a.level, a.reachedFull = now, a.rate, true
 		return true
@@ -64,6 +69,8 @@ func (a *asicStart) settled(values *valuer, d *state.Device, s workload.Sample, 
 	switch {
 	case now.Sub(a.began) < a.warmup && !a.reachedFull:
 		return false
+	case rated < 0:
+		return true // Its mode holds it lower, and its draw follows its rate.
 	case now.Sub(a.changed) >= wait:
 		return true
 	case s.Watts > a.option.Watts.Share(workload.One+jump, workload.Up):
@@ -100,7 +107,7 @@ func (a *asicStart) pays(values *valuer, d *state.Device, s workload.Sample) boo
 	case o.Trial:
 		return true // Its assumed draw will follow its rate, or no price will park it.
 	case a.boards > 0:
-		o.Watts = market.BoardsDraw(o.Mode.Power, a.boards)
+		o.Watts = o.DrawAt(market.ReadingOf(&s))
 	}
 	return values.money(d, o).Net() > 0
 }

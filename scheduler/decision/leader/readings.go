@@ -66,6 +66,7 @@ type watch struct {
 	expected int64            // It is the hashrate of the mode.
 	warm     bool             // The previous sample already showed the device at this use.
 	asic     *asicStart       // It is nil unless an ASIC mines by an order.
+	shown    market.Reading   // It holds the figures of the newest sample.
 	collapse *gpuCollapse     // It is nil unless a GPU mines outside a trial.
 }
 
@@ -96,8 +97,14 @@ func (r *Readings) Observe(v *state.View, now Now, sample Sampler) []state.Comma
 			if p := r.devices[s.device]; p != nil && p.asic != nil && v.Has(state.FeatureRetries) {
 				reading.Boards = p.asic.boards
 			}
+			if p := r.devices[s.device]; p != nil {
+				reading.Rated = p.shown.Rated
+			}
 			lists.changed[s.owner] = lists.of(s.owner).With(reading)
 		}
+	}
+	if v.Has(state.FeatureOwnDraws) {
+		r.followModes(lists, now.Real)
 	}
 	r.finishTrials(lists, now.Real)
 	r.expire(lists, now.Real)
@@ -154,7 +161,14 @@ func (r *Readings) collect(v *state.View, now Now, sample Sampler) map[subject][
 			continue
 		}
 		p, s := r.watchOf(v, d), freshSample(sample, id)
+		if !v.Has(state.FeatureOwnDraws) {
+			s.Rated = 0
+		}
 		shown, ok := p.figures(d, s)
+		p.shown = market.ReadingOf(&s)
+		if !ok && s.Hashrate > 0 {
+			p.shown.Hashrate = unknown
+		}
 		usable := ok && p.warm
 		p.warm = ok
 		if now.Market < p.tuned { // A miner that tunes shows a rate that is steady, but too low.
@@ -268,7 +282,12 @@ func (r *Readings) update(s subject, samples []figures, list market.Readings, no
 		level = figures{list[i].Hashrate, int64(list[i].Watts)}
 	}
 	if len(samples) > 0 {
-		next, changed := series.add(typical(samples), level, i >= 0)
+		p := r.devices[s.device]
+		outdated := p != nil && p.asic != nil && p.asic.mode.outdated
+		next, changed := series.add(typical(samples), level, i >= 0 && !outdated)
+		if changed && outdated {
+			p.asic.mode.outdated = false
+		}
 		if !changed && i < 0 && s.setting.Miner != "" { // A GPU's samples begin after its warm-up.
 			next, changed = series.agreed()
 		}
@@ -327,6 +346,9 @@ func (r *Readings) expire(lists readingLists, now workload.Instant) {
 func ttlOf(v *state.View, s subject, reading market.Reading) time.Duration {
 	if s.device != "" {
 		d := v.Devices.Ref(s.device)
+		if d.Kind == workload.ASIC && v.Has(state.FeatureOwnDraws) && (reading.Rated != 0 || v.Policy.Profile(d.Model) == nil) {
+			return learnedTTL // Without the reading it would count at full power, and might no longer fit its cap.
+		}
 		if d.Kind == workload.ASIC {
 			return asicTTL
 		}

@@ -85,6 +85,14 @@ func (t *retry) examine(v *state.View, d *state.Device) {
 	rating := v.Rate(v.Policy, d)
 	t.weak = slices.ContainsFunc(rating.AllChoices(), func(own market.Option) bool {
 		usual := rating.OfModel().Measure(own)
+		if rating.HasOwnDraw() && !own.WattsMeasured { // Another power mode is no weakness.
+			expected := workload.MulDiv(usual.Hashrate, int64(own.Watts), int64(max(usual.Watts, 1)), workload.Down)
+			lacksBoards := slices.ContainsFunc(d.Readings, func(r market.Reading) bool { return r.Boards > 0 })
+			return lacksBoards || own.Hashrate < fullRate.Of(expected, workload.Down)
+		}
+		if rating.HasOwnDraw() {
+			usual.Hashrate, usual.Watts = own.Mode.Hashrate, own.Mode.Power
+		}
 		return own.Hashrate < usual.Hashrate || falls(int64(usual.Watts), int64(own.Watts))
 	})
 }

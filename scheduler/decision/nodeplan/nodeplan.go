@@ -97,6 +97,9 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 		rating := v.Rate(v.Policy, &d)
 		if o, ok := rating.Option(); ok {
 			a.Mine = mineOrder(v.Policy, o)
+			if a.Mine != nil && o.Watts != a.Mine.Watts && rating.OwnDraws && v.Nodes.Ref(d.Node).Agent.Has(state.FeatureOwnDraws) {
+				a.Mine.OwnWatts = o.Watts
+			}
 			a.Warmup, a.Trial = rating.Warmup(o.Coin, o.Miner), d.Intent() == state.IntentTrial
 		}
 		if a.Mine == nil { // the option has gone; the next plan moves the device

@@ -111,7 +111,7 @@ func (o outlookView) caps(node state.Node, as []workload.Assignment) []workload.
 		case a.Train != nil:
 			train += a.Train.Watts
 		case a.Mine != nil:
-			mine += a.Mine.Watts
+			mine += a.Mine.Draw()
 		case a.AsFound && !a.Counted:
 			mine += o.view.Rate(o.view.Policy, o.view.Devices.Ref(a.Device)).WorkingWatts()
 		}

@@ -88,7 +88,7 @@ func supersededWatts(d *state.Device) int64 {
 
 // margin returns the assumed draw at rest of a device whose model has never rested, or else 0.
 func margin(d *state.Device, rating state.Rating) int64 {
-	if d.Sim || rating.RestTyped() || !rating.Learns() || rating.RestMeasured() || d.IsNew() {
+	if d.Sim || rating.RestTyped() || !(rating.Learns() || rating.HasOwnDraw()) || rating.RestMeasured() || d.IsNew() {
 		return 0
 	}
 	return rating.AtMeter(d.Kind.RestWatts())

@@ -40,11 +40,17 @@ func (r Rating) Measure(o Option) Option {
 	reading, read := r.reading(o)
 	if read {
 		o.Hashrate, o.HashrateMeasured = reading.Hashrate, true
-		if reading.Watts > 0 {
-			o.Watts, o.WattsMeasured = reading.Watts, true
-		} else if reading.Boards > 0 {
-			o.Watts = BoardsDraw(o.Watts, reading.Boards)
-		}
+	}
+	switch {
+	case read && reading.Watts > 0:
+		o.Watts, o.WattsMeasured = reading.Watts, true
+	case read && r.HasOwnDraw():
+		exact, _ := r.Own.Find(reading.Setting)
+		o = o.withEstimatedDraw(exact)
+	case read && reading.Boards > 0:
+		o.Watts = boardsDraw(o.Watts, reading.Boards)
+	case r.HasOwnDraw():
+		o = o.atFullPower()
 	}
 	// Shares are counted over days. They can expose a miner that claims too much, but they must
 	// not hide that a board has just failed, nor keep a machine without a reading from its try.
@@ -56,8 +62,8 @@ func (r Rating) Measure(o Option) Option {
 	return o
 }
 
-// BoardsDraw assumes the draw of an ASIC of which only a share of the hash boards works.
-func BoardsDraw(whole workload.BoardWatts, working workload.PPM) workload.BoardWatts {
+// boardsDraw assumes the draw of an ASIC of which only a share of the hash boards works.
+func boardsDraw(whole workload.BoardWatts, working workload.PPM) workload.BoardWatts {
 	const fansAndController workload.PPM = 50_000
 	fixed := whole.Share(fansAndController, workload.Up)
 	return fixed + (whole-fixed).Share(min(working, workload.One), workload.Up)
@@ -83,6 +89,9 @@ func (r Rating) reading(o Option) (Reading, bool) {
 		reading.Watts = stepAbove(reading.Watts, o.Mode.Power)
 	} else if i := r.Own.Index(setting, reading.Release); i >= 0 { // Another release's figures say nothing of the card.
 		reading = cardReading(r.Own[i], reading)
+		if r.OwnDraws && r.Own[i].Watts == 0 && reading.Watts < o.Mode.Power { // Other cards' sensors cannot vouch for it.
+			reading.Watts = 0
+		}
 	}
 	return reading, ok && reading.Hashrate > 0 && Plausible(reading.Hashrate, o.Mode.Hashrate)
 }

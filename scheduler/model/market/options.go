@@ -28,6 +28,8 @@ type Option struct {
 	// Learned says that the profile has no such mode. Trial says that the device has to run the
 	// option so that Sluice learns its figures.
 	Learned, Trial bool
+
+	listed nameplate // The catalogue is too slow to ask for each device.
 }
 
 // Sources says which figures of a device were measured. Rating.Origin names the source of the others.
@@ -154,6 +156,7 @@ func (r Rating) learn(o Option) Option {
 	}
 	reading, _ := r.Model.Find(setting)
 	listed := r.listed()
+	o.listed = nameplate{hashrate: listed.Hashrate, watts: listed.Watts}
 	o.Mode.Hashrate = cmp.Or(reading.Hashrate, listed.Hashrate)
 	o.Mode.Power = cmp.Or(reading.Watts, listedWatts(listed, o.Mode.Hashrate), r.untriedWatts())
 	o.Sources = Sources{HashrateMeasured: reading.Hashrate > 0, WattsMeasured: reading.Watts > 0}

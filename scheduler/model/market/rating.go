@@ -21,6 +21,8 @@ type Rating struct {
 	Catalogue bool
 	// Measures says that the cluster decides by readings.
 	Measures bool
+	// OwnDraws says that a device without a sensor counts by its own figures, and not by those of its like.
+	OwnDraws bool
 	// SparesASICs says that an ASIC with a profile also works on as found while the policy has no work for it.
 	SparesASICs bool
 	// NoTrials keeps a GPU without a profile from measuring itself, as in earlier releases.
@@ -93,6 +95,9 @@ func (r Rating) WorkingWatts() workload.BoardWatts {
 			}
 		}
 	}
+	if r.HasOwnDraw() {
+		most = max(most, r.unmeteredWatts())
+	}
 	if most == 0 {
 		return cmp.Or(r.listed().Watts, r.Device.Kind.MaxWatts())
 	}
@@ -111,10 +116,23 @@ func (r Rating) untriedWatts() workload.BoardWatts {
 	return r.WorkingWatts()
 }
 
-// Hashing returns the draw at the meter of the profile's mode that is nearest to a hashrate.
-func (r Rating) Hashing(hashrate int64) int64 {
-	if r.Profile == nil || len(r.Profile.Modes) == 0 || hashrate <= 0 {
-		return r.Working()
+// Hashing returns the draw at the meter of a device that hashes without an order, and reports no watts.
+func (r Rating) Hashing(shown Reading) int64 {
+	if r.HasOwnDraw() {
+		if n := r.nameplateNear(shown.Hashrate); n.known() {
+			return r.AtMeter(n.draw(shown))
+		}
+	}
+	if mode, ok := r.nearestMode(shown.Hashrate); ok {
+		return r.AtMeter(mode.Power)
+	}
+	return r.Working()
+}
+
+// nearestMode returns the profile's mode that is nearest to a hashrate.
+func (r Rating) nearestMode(hashrate int64) (config.Mode, bool) {
+	if r.Profile == nil || len(r.Profile.Modes) == 0 {
+		return config.Mode{}, false
 	}
 	distance := func(m config.Mode) int64 { return max(m.Hashrate-hashrate, hashrate-m.Hashrate) }
 	nearest := r.Profile.Modes[0]
@@ -123,7 +141,7 @@ func (r Rating) Hashing(hashrate int64) int64 {
 			nearest = mode
 		}
 	}
-	return r.AtMeter(nearest.Power)
+	return nearest, true
 }
 
 // Defied returns what the device draws at the meter against orders, or may draw. It is 0 if the

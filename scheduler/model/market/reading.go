@@ -31,8 +31,18 @@ type Reading struct {
 	Watts workload.BoardWatts `json:"watts,omitempty"`
 	// Boards is the share of an ASIC's hash boards that worked. It is 0 unless some were dead.
 	Boards workload.PPM `json:"boards_ppm,omitempty" since:"14"`
+	// Rated is Sample.Rated of an ASIC that reports no draw.
+	Rated int64 `json:"rated,omitempty" since:"15"`
 	// At is the time of the measurement by the market clock.
 	At workload.Instant `json:"at"`
+}
+
+// ReadingOf returns the figures of one sample. Its hashrate is negative if unknown.
+func ReadingOf(s *workload.Sample) Reading {
+	if s.Watts > 0 {
+		return Reading{Hashrate: s.Hashrate, Watts: s.Watts, Boards: s.Boards}
+	}
+	return Reading{Hashrate: s.Hashrate, Boards: s.Boards, Rated: s.Rated}
 }
 
 // Readings are in the order in which they were first taken. A list is replaced, never edited.

@@ -124,4 +124,6 @@ const (
 	FeaturePeakDraw        Feature = Version14 // An attempt records its highest measured draw.
 	FeatureRelocations     Feature = Version14 // A plan may ask for the successor of a replica.
 	FeaturePolicyIndex     Feature = Version14 // The state records the entry that last changed the policy.
+
+	FeatureOwnDraws Feature = Version15 // A miner's draw follows its own mode and rate, also in its node's plan.
 )

@@ -32,6 +32,7 @@ func (s *State) rateModel(policy *config.Set, d *Device) market.Rating {
 		Measures:    s.Has(FeatureReadings),
 		NoTrials:    s.Keeps(legacy.NoTrials),
 		Model:       s.Readings[d.Model],
+		OwnDraws:    s.Has(FeatureOwnDraws),
 		Warmups:     s.Warmups,
 		SparesASICs: s.Has(FeatureUnservedASICs),
 	}
@@ -179,10 +180,15 @@ func (r Rating) Expected() int64 {
 // Observed returns the draw of the device by what it reports: its watts at the board and its
 // hashrate, each negative if unknown. Without watts the draw is estimated from the hashrate.
 func (r Rating) Observed(watts workload.BoardWatts, hashrate int64) (draw int64, estimated bool) {
-	d := r.device
+	return r.Sampled(&workload.Sample{Watts: watts, Hashrate: hashrate})
+}
+
+// Sampled is Observed for a whole sample, which also has an ASIC's power mode and boards.
+func (r Rating) Sampled(s *workload.Sample) (draw int64, estimated bool) {
+	d, hashrate := r.device, s.Hashrate
 	switch {
-	case watts >= 0:
-		return r.AtMeter(watts), false
+	case s.Watts >= 0:
+		return r.AtMeter(s.Watts), false
 	case d.Unstopped():
 		return r.Expected(), true
 	case d.Sim || d.Use.Kind == workload.Offline:
@@ -190,14 +196,39 @@ func (r Rating) Observed(watts workload.BoardWatts, hashrate int64) (draw int64,
 	case hashrate == 0 && d.Kind == workload.ASIC:
 		draw = r.Rest()
 	case hashrate > 0 && d.Use.Kind != workload.Mining && d.Defies.Watts == 0:
-		draw = r.Hashing(hashrate)
+		draw = r.Hashing(market.ReadingOf(s))
+	case hashrate > 0 && d.Use.Kind == workload.Mining && r.HasOwnDraw():
+		draw = r.mining(market.ReadingOf(s))
+	case r.HasOwnDraw() && len(r.Own) == 1 && r.Own[0].Watts == 0 && r.Unmanaged():
+		draw = r.Hashing(r.Own[0])
 	default:
 		draw = r.Expected()
 	}
-	if draw == 0 && r.Profile == nil {
+	if draw == 0 && (r.Profile == nil || r.HasOwnDraw()) {
 		draw = r.AtMeter(d.Kind.RestWatts())
 	}
 	return draw, true
+}
+
+// mining estimates the draw of an ASIC that mines by an order. The order's figure stands until the rate clearly
+// leaves the ordered one. Only the machine's own word on its mode lowers it, as the machine may be starting.
+func (r Rating) mining(shown market.Reading) int64 {
+	work := r.device.Work
+	noise := work.Hash / 8
+	rose := shown.Hashrate-noise > work.Hash
+	fell := shown.Hashrate < work.Hash-noise && shown.Rated != 0
+	if !(rose || fell) || !market.Plausible(shown.Hashrate, work.Hash) {
+		return work.Watts
+	}
+	o, offered := r.Option()
+	if !offered || o.WattsMeasured {
+		return work.Watts
+	}
+	draw := r.AtMeter(o.DrawAt(shown))
+	if rose {
+		return max(draw, work.Watts)
+	}
+	return draw
 }
 
 // Booked returns the draw of the device by the measurements in the log.

@@ -40,6 +40,9 @@ type Draw struct {
 	drawBreakdown
 }
 
+// Estimated returns the part of Watts that nobody measures.
+func (d Draw) Estimated() int64 { return d.estimated }
+
 // Draws returns the draw of every site, every hall and every capped rack, ordered by Compare.
 func (s *Summary) Draws(now workload.Instant) []Draw {
 	at := map[Place]*Draw{}

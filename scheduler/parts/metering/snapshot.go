@@ -65,11 +65,11 @@ type deviceDraw struct {
 }
 
 func observeDraw(rating state.Rating, s *workload.Sample) deviceDraw {
-	hashrate := s.Hashrate
-	if s.Age > 0 && hashrate == 0 { // The reading is old, and the device may have resumed hashing.
-		hashrate = -1
+	if s.Age > 0 && s.Hashrate == 0 { // The reading is old, and the device may have resumed hashing.
+		s = new(*s)
+		s.Hashrate = -1
 	}
-	watts, estimated := rating.Observed(s.Watts, hashrate)
+	watts, estimated := rating.Sampled(s)
 	node, assumed := rating.NodeObserved(s.NodeWatts)
 	draw := deviceDraw{watts: watts + node, estimatedWatts: assumed, estimated: estimated || assumed > 0}
 	if estimated {

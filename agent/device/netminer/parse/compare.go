@@ -22,6 +22,9 @@ func (r *Report) Continues(before *Report) bool {
 		return false
 	}
 	a, b := r.Hashrate.Milli, before.Hashrate.Milli
+	if before.Power == nil && max(a-b, b-a) > b/5 {
+		return false // The power mode may have changed, from which the draw is estimated.
+	}
 	return a <= 2*b && b <= 2*a
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { complete } from '../api/normal';
 import { Power, PowerZone } from '../api/types';
-import { breaches, byLoad, capAt, curtailment, parseKilowatts, presetPlace, within, zoneName, zonePath } from './power';
+import { breaches, byLoad, capAt, curtailment, estimated, parseKilowatts, presetPlace, within, zoneName, zonePath } from './power';
 
 const zone = (path: string, z: Partial<PowerZone> = {}): PowerZone => {
   const [site, hall = '', rack = ''] = path.split('/');
@@ -9,6 +9,10 @@ const zone = (path: string, z: Partial<PowerZone> = {}): PowerZone => {
 };
 
 describe('places', () => {
+  it('says how much of a draw is estimated', () => {
+    expect(estimated(zone('a', { now_w: 900, estimated_w: 600 }))).toMatch(/^600\sW of it is estimated$/);
+    expect(estimated(zone('a', { now_w: 900 }))).toBe('');
+  });
   it('puts the fullest first and those without a cap last', () => {
     const list = [zone('a', { now_w: 9 }), zone('b', { now_w: 5, cap_w: 10 }), zone('c', { now_w: 12, cap_w: 10 }), zone('d', { now_w: 1, cap_w: 0 }), zone('e')];
     expect(list.sort(byLoad).map(zonePath)).toEqual(['d', 'c', 'b', 'a', 'e']);

@@ -18,6 +18,9 @@ export const sitesOf = (zones: Named[]): number => new Set(zones.map((z) => z.si
 /** over is by how much a draw exceeds its cap; 0 where there is none. */
 export const over = (watts: number, cap: number): number => (cap >= 0 ? Math.max(0, watts - cap) : 0);
 
+/** estimated names the part of a place's draw that nobody measures. It is empty if there is none. */
+export const estimated = (z: PowerZone): string => (z.estimated_w > 0 ? `${power(z.estimated_w)} of it is estimated` : '');
+
 const load = (z: PowerZone): number => (z.cap_w < 0 ? -1 : z.cap_w === 0 ? (z.now_w > 0 ? Infinity : 0) : z.now_w / z.cap_w);
 
 /** byLoad puts what is closest to its cap first, and what has none last. */

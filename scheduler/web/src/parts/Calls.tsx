@@ -8,7 +8,7 @@ import { type Call, callsOf, windowText } from '../fmt/call';
 import { save } from '../fmt/csv';
 import { scopeName } from '../fmt/group';
 import { count, power } from '../fmt/number';
-import { over } from '../fmt/power';
+import { estimated, over } from '../fmt/power';
 import { capital } from '../fmt/reason';
 import { barredFrom } from '../fmt/rights';
 import { when } from '../fmt/time';
@@ -48,7 +48,8 @@ export function Calls({ status }: { status: Status }) {
 function Line({ call: { order, place, running }, now, zone }: { call: Call; now: number; zone: string }) {
   const old = useOld('draw');
   const excess = over(place.now_w, order.cap_w);
-  const draw = old ? 'Its draw is not known.' : `It draws ${power(place.now_w)}${excess ? '.' : ', within the cap.'}`;
+  const estimate = estimated(place) && ` ${estimated(place)}.`;
+  const draw = old ? 'Its draw is not known.' : `It draws ${power(place.now_w)}${excess ? '.' : ', within the cap.'}${estimate}`;
   return (
     <div className={running ? 'runs' : undefined}>
       <p>

@@ -2,7 +2,7 @@ import { useMemo } from 'react';
 import { Link } from '@tanstack/react-router';
 import type { Power, PowerZone } from '../api/types';
 import { fixed, power } from '../fmt/number';
-import { byLoad, over, sitesOf, within, zoneName, zonePath } from '../fmt/power';
+import { byLoad, estimated, over, sitesOf, within, zoneName, zonePath } from '../fmt/power';
 import { Card } from './bits';
 import { Loading } from './known';
 
@@ -15,8 +15,8 @@ export function Caps({ data, scope, chosen }: { data: Power | undefined; scope: 
   const beyond = list.filter((z) => over(z.now_w, z.cap_w) > 0).length;
   return (
     <Card title="Caps" sub="draw at the meter, fullest first" badge={beyond ? <span className="badge bad">{beyond} over</span> : null} file="sluice-caps" asks="power" grid={list.length ? () => ({
-      head: ['place', 'draws W', 'cap W', 'set by', 'can be shed W', 'not heard W', 'devices'],
-      rows: list.map((z) => [zonePath(z), z.now_w, z.cap_w < 0 ? '' : z.cap_w, z.cap_by, z.shed_w, z.silent_w, z.devices]),
+      head: ['place', 'draws W', 'cap W', 'set by', 'can be shed W', 'not heard W', 'devices', 'estimated W'],
+      rows: list.map((z) => [zonePath(z), z.now_w, z.cap_w < 0 ? '' : z.cap_w, z.cap_by, z.shed_w, z.silent_w, z.devices, z.estimated_w]),
     }) : undefined}>
       {!data ? <Loading /> : list.length === 0 ? <p className="note">{scope ? 'No cap holds here.' : 'No cap is set.'} A Site can set caps for itself, its halls and its racks.</p> : (
         <ul className="gauges">
@@ -30,6 +30,7 @@ export function Caps({ data, scope, chosen }: { data: Power | undefined; scope: 
                 <span className="nw"><b>{power(z.now_w)}</b> <span className="sec">{z.cap_w < 0 ? 'no cap' : `of ${power(z.cap_w)}`}</span></span>
               </div>
               <Load z={z} />
+              {z.estimated_w > z.silent_w ? <div className="sm sec">{estimated(z)}</div> : null}
               {z.cap_by || z.silent_w ? (
                 <div className="sm sec">{[z.cap_by ? `lowered by ${z.cap_by}` : '', z.silent_w ? `${power(z.silent_w)} of it presumed: not heard` : ''].filter(Boolean).join(' · ')}</div>
               ) : null}
