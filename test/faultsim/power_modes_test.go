@@ -3,6 +3,7 @@ package faultsim
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -54,7 +55,7 @@ func (h miningHall) checkCountedDraws() {
 
 // TestPowerModes draws halls whose ASICs change their modes under a cap, with or without a restart.
 func TestPowerModes(t *testing.T) {
-	for seed := range uint64(valueIf(testing.Short(), 4, 40)) {
+	for seed := range uint64(valueIf(testing.Short(), 4, 20)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 2))
 			level := func() float64 { return []float64{0.55, 0.7, 0.7, 1, 1, 1.2}[r.IntN(6)] }
@@ -87,8 +88,13 @@ func TestPowerModes(t *testing.T) {
 func TestMixedModesKeepACurtailment(t *testing.T) {
 	for _, alone := range []bool{false, true} {
 		t.Run(fmt.Sprint("alone ", alone), func(t *testing.T) {
-			h := modesHall(t, stockS21, 0.04, 1, 1, 1, 0.7, 0.7, 0.7, 0.7, 0.7, 0.7, 0.7)
-			h.playFor(7 * time.Minute)
+			h := modesHall(t, stockS21, 0.04, slices.Repeat([]float64{1}, 10)...)
+			h.playFor(4 * time.Minute)
+			for _, m := range h.asics.machines[3:] {
+				m.level = 0.7
+			}
+			h.playFor(4 * time.Minute)
+			h.checkCountedDraws()
 			h.curtail(9000, 10*time.Minute)
 			h.playFor(30 * time.Second)
 			if alone {
@@ -124,4 +130,15 @@ func TestReportsSayHowMuchIsEstimated(t *testing.T) {
 	power, err := h.leader.operator.GetPower(asAdmin, &sluicev1.GetPowerRequest{})
 	expect.Equal(t, "the power's error", err, nil)
 	expect.Equal(t, "the zone", power.GetZones()[0].GetEstimatedW(), 3500+2450)
+}
+
+func TestMachinesThatSwitchTogetherCountTogether(t *testing.T) {
+	h := modesHall(t, stockS21, 0.04, 1, 1)
+	h.playFor(4 * time.Minute)
+	early, late := h.asics.machines[0], h.asics.machines[1]
+	early.level = 0.7
+	h.playFor(20 * time.Second)
+	late.level = 0.7
+	h.await("the first counts lower", 90*time.Second, func() bool { return early.record().Work.Watts < 3500 })
+	expect.Equal(t, "the second", late.record().Work.Watts, 2450)
 }

@@ -14,6 +14,37 @@ type asicMode struct {
 	exceeded bool // The last sample showed a higher draw than the machine counts with.
 	// outdated says that the next steady level replaces the reading, however little it differs.
 	outdated bool
+	// rated is the last Sample.Rated that the machine gave, and switchedAt the real time of its last change.
+	rated      int64
+	switchedAt workload.Instant
+}
+
+// switchSpread is the time over which agents report a change that several machines made at once.
+const switchSpread = 4 * DrawsEvery
+
+// restartSwitched measures anew the ASICs that have changed their mode. Those that changed together get their readings
+// in one round, so that no decision ranks them by the order in which their agent polls them.
+func (r *Readings) restartSwitched(now workload.Instant) {
+	var recent []subject
+	switched := false
+	for _, p := range r.devices { // All recent series go or none, so the order does not matter.
+		if p.asic == nil || p.shown.Rated == 0 {
+			continue
+		}
+		m := &p.asic.mode
+		if m.rated != 0 && !sameRated(p.shown.Rated, m.rated) {
+			m.switchedAt, m.outdated, switched = now, true, true
+		}
+		m.rated = p.shown.Rated
+		if m.outdated && now.Sub(m.switchedAt) < switchSpread {
+			recent = append(recent, p.subjects[0])
+		}
+	}
+	if switched {
+		for _, s := range recent {
+			delete(r.series, s)
+		}
+	}
 }
 
 // followModes raises the readings of the ASICs that draw more than they count with.

@@ -92,6 +92,7 @@ func (r *Readings) Observe(v *state.View, now Now, sample Sampler) []state.Comma
 	lists := readingLists{view: v, changed: map[owner]market.Readings{}}
 	samples := r.collect(v, now, sample)
 	r.addAbsentCards(v, samples)
+	r.restartSwitched(now.Real)
 	for _, s := range slices.SortedFunc(maps.Keys(samples), compareSubjects) {
 		if reading, ok := r.update(s, samples[s], lists.of(s.owner), now.Real); ok {
 			if p := r.devices[s.device]; p != nil && p.asic != nil && v.Has(state.FeatureRetries) {

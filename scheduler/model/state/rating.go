@@ -210,25 +210,19 @@ func (r Rating) Sampled(s *workload.Sample) (draw int64, estimated bool) {
 	return draw, true
 }
 
-// mining estimates the draw of an ASIC that mines by an order. The order's figure stands until the rate clearly
-// leaves the ordered one. Only the machine's own word on its mode lowers it, as the machine may be starting.
+// mining estimates the draw of an ASIC that mines by an order. A clearly higher rate raises the order's figure at
+// once. A lower one waits for a reading, as the machine may be starting.
 func (r Rating) mining(shown market.Reading) int64 {
 	work := r.device.Work
 	noise := work.Hash / 8
-	rose := shown.Hashrate-noise > work.Hash
-	fell := shown.Hashrate < work.Hash-noise && shown.Rated != 0
-	if !(rose || fell) || !market.Plausible(shown.Hashrate, work.Hash) {
+	if shown.Hashrate-noise <= work.Hash || !market.Plausible(shown.Hashrate, work.Hash) {
 		return work.Watts
 	}
 	o, offered := r.Option()
 	if !offered || o.WattsMeasured {
 		return work.Watts
 	}
-	draw := r.AtMeter(o.DrawAt(shown))
-	if rose {
-		return max(draw, work.Watts)
-	}
-	return draw
+	return max(r.AtMeter(o.DrawAt(shown)), work.Watts)
 }
 
 // Booked returns the draw of the device by the measurements in the log.

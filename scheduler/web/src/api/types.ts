@@ -31,8 +31,8 @@ export interface EnergyQuota { site: string; zone: string; amount_wh: number; us
 export const EnergyQuota: EnergyQuota = { site: '', zone: '', amount_wh: 0, used_wh: 0, left_wh: 0, until_ms: 0, runs_out_at_ms: 0, micro_per_kwh: 0 };
 export interface Floor { calendar: string; hall: string; least_w: number; now_w: number }
 export const Floor: Floor = { calendar: '', hall: '', least_w: 0, now_w: 0 };
-export interface SiteStatus { name: string; zone: string; cap_w: number; now_w: number; energy_micro_per_kwh: number; energy_known: boolean; watts_estimated: boolean; legal_entity: string; highest: HighestDraw; demand_charges: HighestDraw[]; promises: Promise[]; quota: EnergyQuota; floors: Floor[]; grid_micro_per_hour: number; energy_assumed_micro_per_kwh: number; peak_charges_micro_per_hour: number }
-export const SiteStatus: SiteStatus = { name: '', zone: '', cap_w: 0, now_w: 0, energy_micro_per_kwh: 0, energy_known: false, watts_estimated: false, legal_entity: '', highest: HighestDraw, demand_charges: [HighestDraw], promises: [Promise], quota: EnergyQuota, floors: [Floor], grid_micro_per_hour: 0, energy_assumed_micro_per_kwh: 0, peak_charges_micro_per_hour: 0 };
+export interface SiteStatus { name: string; zone: string; cap_w: number; now_w: number; energy_micro_per_kwh: number; energy_known: boolean; watts_estimated: boolean; estimated_w: number; legal_entity: string; highest: HighestDraw; demand_charges: HighestDraw[]; promises: Promise[]; quota: EnergyQuota; floors: Floor[]; grid_micro_per_hour: number; energy_assumed_micro_per_kwh: number; peak_charges_micro_per_hour: number }
+export const SiteStatus: SiteStatus = { name: '', zone: '', cap_w: 0, now_w: 0, energy_micro_per_kwh: 0, energy_known: false, watts_estimated: false, estimated_w: 0, legal_entity: '', highest: HighestDraw, demand_charges: [HighestDraw], promises: [Promise], quota: EnergyQuota, floors: [Floor], grid_micro_per_hour: 0, energy_assumed_micro_per_kwh: 0, peak_charges_micro_per_hour: 0 };
 export interface Budget { tenant: string; amount: number; spent: number; committed: number; until_ms: number }
 export const Budget: Budget = { tenant: '', amount: 0, spent: 0, committed: 0, until_ms: 0 };
 export interface FeedFault { feed: string; text: string; next: string; since_ms: number; age_ms: number }
@@ -439,8 +439,8 @@ export interface BooksFile { name: string; data: string }
 export const BooksFile: BooksFile = { name: '', data: '' };
 export interface GetPowerRequest { hours: number }
 export const GetPowerRequest: GetPowerRequest = { hours: 0 };
-export interface PowerZone { site: string; hall: string; rack: string; now_w: number; cap_w: number; cap_by: string; shed_w: number; silent_w: number; over_since_ms: number; devices: number; watts: number[]; caps: number[] }
-export const PowerZone: PowerZone = { site: '', hall: '', rack: '', now_w: 0, cap_w: 0, cap_by: '', shed_w: 0, silent_w: 0, over_since_ms: 0, devices: 0, watts: [], caps: [] };
+export interface PowerZone { site: string; hall: string; rack: string; now_w: number; cap_w: number; cap_by: string; shed_w: number; silent_w: number; over_since_ms: number; devices: number; watts: number[]; caps: number[]; estimated_w: number }
+export const PowerZone: PowerZone = { site: '', hall: '', rack: '', now_w: 0, cap_w: 0, cap_by: '', shed_w: 0, silent_w: 0, over_since_ms: 0, devices: 0, watts: [], caps: [], estimated_w: 0 };
 export interface PowerOrder { kind: string; name: string; scope: string; what: string; cap_w: number; reason: string; actor: string; set_ms: number; from_ms: number; until_ms: number; text: string }
 export const PowerOrder: PowerOrder = { kind: '', name: '', scope: '', what: '', cap_w: 0, reason: '', actor: '', set_ms: 0, from_ms: 0, until_ms: 0, text: '' };
 export interface PriceLine { site: string; hall: string; model: string; devices: number; parks_above_micro_per_kwh: number; starts_below_micro_per_kwh: number }
