@@ -127,4 +127,5 @@ const (
 
 	FeatureDiskPressure Feature = Version15 // The log records which nodes are short of disk.
 	FeatureKeptVersions Feature = Version15 // An older version of a data set stays until its place is needed, or a person deletes it.
+	FeatureOwnDraws     Feature = Version15 // A miner's draw follows its own mode and rate, also in its node's plan.
 )
