@@ -134,8 +134,10 @@ func TestReportsSayHowMuchIsEstimated(t *testing.T) {
 
 func TestMachinesThatSwitchTogetherCountTogether(t *testing.T) {
 	h := modesHall(t, stockS21, 0.04, 1, 1)
-	h.playFor(4 * time.Minute)
-	early, late := h.asics.machines[0], h.asics.machines[1]
+	early, late := h.asics.machines[1], h.asics.machines[0]
+	late.tuned, late.tuningPace = 100*time.Second, 0.95 // It switches before it has shown its full rate.
+	h.await("it restarts", time.Minute, func() bool { return late.starts > 0 })
+	h.playFor(80 * time.Second)
 	early.level = 0.7
 	h.playFor(20 * time.Second)
 	late.level = 0.7

@@ -52,9 +52,12 @@ func (a *asicStart) settled(values *valuer, d *state.Device, s workload.Sample, 
 		a.changed, a.rate, a.level, a.reachedFull = now, 0, 0, false
 		return false
 	}
+	rated := market.ReadingOf(&s).Rated
+	if rated < 0 && a.mode.rated > 0 && falls(s.Hashrate, a.rate) {
+		a.reachedFull = true // It has slowed down to a low mode's rate, so its start is over.
+	}
 	a.follow(s.Hashrate, now)
 	mode := a.option.Mode
-	rated := market.ReadingOf(&s).Rated
 	if rated > 0 {
 		mode.Hashrate = min(mode.Hashrate, rated)
 	}
