@@ -105,7 +105,7 @@ TESTS = $(PRIVATE) set -o pipefail && mkdir -p .tmp && test/tools/test $(1) $(TE
   tee .tmp/$@.json | $(GO) run ./test/tools/summary .tmp/$@.skips "$(2)"
 ## test: the short tests and one run of the whole program (needs Go alone)
 test:
-	@echo "The short tests take about 5 minutes on two cores after make build, and 10 without it. Later runs are quicker."
+	@echo "The short tests take about 7 minutes on two cores after make build, and 11 without it. Later runs are quicker."
 	@$(call TESTS,short,most end-to-end tests and the long forms (make test-all) and real programs (make test-real))
 
 ## test-all: every Go test in full, concurrent packages under the race detector, with upgrades and the reinstallation
