@@ -10,10 +10,12 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/auth/login"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/wait"
@@ -204,7 +206,7 @@ func TestLoginByTerminal(t *testing.T) {
 	t.Parallel()
 	p := startProvider(t)
 	s, admin := loginServer(t, p)
-	op := sluicev1.NewOperatorClient(connectClient(t, s))
+	op := sluicev1.NewOperatorClient(connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust()))))
 	ctx := t.Context()
 	began, err := op.BeginLogin(ctx, &sluicev1.BeginLoginRequest{})
 	if err != nil || began.GetUserCode() != "BDFG-HJKL" || began.GetVerificationUri() != p.URL+"/activate" || began.GetIntervalMs() != 1000 {
