@@ -148,18 +148,19 @@ func TestMinerReadsAndWritesOnlyWhatItNeeds(t *testing.T) {
 	r := newRunner(t, t.TempDir(), "")
 	need(t, r, "landlock", r.Available().Landlock > 0)
 	home := filepath.Join(os.Getenv("HOME"), ".bashrc")
+	// The test keeps each port from other programs, and the miner uses it at another address.
 	port := func() int {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer l.Close()
+		t.Cleanup(func() { l.Close() })
 		return l.Addr().(*net.TCPAddr).Port
 	}
 	api, other := port(), port()
 	s := under(workload.ProfileStrict)
 	s.Listen = []int{api}
-	is, not := fmt.Sprintf("listen@127.0.0.1:%d", api), fmt.Sprintf("listen@127.0.0.1:%d", other)
+	is, not := fmt.Sprintf("listen@127.0.78.1:%d", api), fmt.Sprintf("listen@127.0.78.1:%d", other)
 	got := tryOut(t, r, s, "list@/", "list@/home", "list@/var/log", "write@/etc/x", "write@/usr/x", "write@here", "write@/tmp/sluice-pry", "write@/dev/shm/sluice-pry", "read@/etc/hostname", "read@"+home, is, not)
 	refused(t, got, "list@/", "list@/home", "list@/var/log", "write@/etc/x", "write@/usr/x", "read@"+home)
 	allowed(t, got, "write@here", "write@/tmp/sluice-pry", "write@/dev/shm/sluice-pry", "read@/etc/hostname", is)
