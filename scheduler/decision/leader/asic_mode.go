@@ -82,6 +82,9 @@ func (m *asicMode) observe(rating state.Rating, o market.Option, setting market.
 	if counted.Hashrate == 0 {
 		return market.Reading{}, false // Its first trial must not end with the rate of a start.
 	}
+	if shown.Watts > 0 && !read {
+		return market.Reading{}, false // Its profile may simply be wrong, and its first reading corrects both figures.
+	}
 	if shown.Hashrate == 0 {
 		m.exceeded = false
 		return market.Reading{}, switched && watts > counted.Watts
@@ -95,9 +98,6 @@ func (m *asicMode) observe(rating state.Rating, o market.Option, setting market.
 	m.outdated = true
 	// The rate may still climb. The machine keeps its efficiency meanwhile, so that no price stops it.
 	expected := workload.MulDiv(counted.Hashrate, int64(watts), int64(max(counted.Watts, 1)), workload.Down)
-	if shown.Watts > 0 && !read { // Its model may simply draw more than assumed.
-		expected = min(expected, o.Mode.Hashrate)
-	}
 	shown.Hashrate = max(shown.Hashrate, expected)
 	return shown, true
 }
