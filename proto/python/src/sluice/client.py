@@ -298,16 +298,17 @@ class Client:
         listed = hashlib.sha256(manifest).hexdigest()
         self._put_piece(upload, listed, bytes(manifest))
         version = self._post("data/finish", dir=upload["dir"], upload=upload["upload"], manifest=listed)
+        pinned = f"{name}@{version['version']}"
         if replaced := version.get("replaces"):
-            print(f"sluice: {name}@{version['version']} replaces {name}@{replaced} for new jobs", file=sys.stderr)
-        return f"{name}@{version['version']}"
+            print(f"sluice: {pinned} replaces {name}@{replaced} for new jobs", file=sys.stderr)
+        return pinned
 
     def list_data(self, *, tenant: str = "") -> list[dict[str, Any]]:
         """Lists the versions of the data sets. Each has `name`, `version`, `bytes` and `state`."""
         return list(self.get("data", tenant=tenant)["sets"])
 
     def delete_data(self, name: str, *, tenant: str = "", force: bool = False) -> None:
-        """Deletes a data set, or one NAME@VERSION, that no job or service needs. `force` passes over failed jobs."""
+        """Deletes a set or a NAME@VERSION that no job or service needs. `force` passes over failed jobs."""
         self._post("data/delete", name=name, tenant=tenant, force=force, request_id=uuid.uuid4().hex)
 
     def _put_piece(self, upload: Mapping[str, Any], digest: str, piece: bytes) -> None:
