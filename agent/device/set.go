@@ -30,8 +30,8 @@ type Set struct {
 	devices map[workload.DeviceID]entry
 	list    []workload.Device // of devices, in the order of their ids
 	status  []DriverStatus
-	busy    map[string]bool  // calls that have not come back, by driver and UUID
-	cards   map[string]*card // by UUID; nil for hardware that stays whole
+	busy    map[string]pendingCall // calls that have not come back, by driver and UUID
+	cards   map[string]*card       // by UUID; nil for hardware that stays whole
 }
 
 type entry struct {
@@ -46,7 +46,7 @@ func NewSet(node workload.NodeID, drivers []Driver, slots map[string]int, limit 
 	if limit == 0 {
 		limit = DefaultLimit
 	}
-	s := &Set{node: node, drivers: drivers, limit: limit, slots: map[string]int{}, devices: map[workload.DeviceID]entry{}, busy: map[string]bool{}}
+	s := &Set{node: node, drivers: drivers, limit: limit, slots: map[string]int{}, devices: map[workload.DeviceID]entry{}, busy: map[string]pendingCall{}}
 	maps.Copy(s.slots, slots)
 	return s
 }
@@ -338,41 +338,4 @@ func (s *Set) Close() error {
 		}
 	}
 	return first
-}
-
-// bounded runs one call with a deadline that holds even where the call ignores
-// its context, as a call into a hung kernel driver does.
-func bounded[T any](ctx context.Context, s *Set, key string, call func(context.Context) (T, error)) (T, error) {
-	return within(ctx, s, s.limit, key, call)
-}
-
-func within[T any](ctx context.Context, s *Set, limit time.Duration, key string, call func(context.Context) (T, error)) (T, error) {
-	var zero T
-	s.mu.Lock()
-	if s.busy[key] {
-		s.mu.Unlock()
-		return zero, workload.Errorf(workload.Unavailable, "%s still has not answered an earlier call", key)
-	}
-	s.busy[key] = true
-	s.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	type result struct {
-		value T
-		err   error
-	}
-	done := make(chan result, 1)
-	go func() {
-		v, err := call(ctx)
-		s.mu.Lock()
-		delete(s.busy, key)
-		s.mu.Unlock()
-		done <- result{v, err}
-	}()
-	defer cancel()
-	select {
-	case r := <-done:
-		return r.value, r.err
-	case <-ctx.Done():
-		return zero, workload.Errorf(workload.Unavailable, "%s does not answer: %w", key, ctx.Err())
-	}
 }
