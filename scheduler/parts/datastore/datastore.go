@@ -51,7 +51,8 @@ type Store struct {
 	folder   folder
 	pending  pending
 	statDisk func(dir string) (workload.Disk, error)
-	evicting sync.Mutex // It lets one makeRoom run at a time.
+	boot     workload.BootID // A node with the same one runs on this machine.
+	evicting sync.Mutex      // It lets one makeRoom run at a time.
 	// sweeping guards the sweepers, and health the leader's updates of state.StoreHealth.
 	sweeping, health   sync.Mutex
 	ofFolder, ofBucket sweeper
@@ -61,6 +62,7 @@ type Store struct {
 func New(env part.Env, cluster Cluster, location part.Setting[Location]) *Store {
 	s := &Store{env: env, cluster: cluster, location: location, folder: folder(filepath.Join(env.Dir, "store"))}
 	s.statDisk = part.StatDisk
+	s.boot = readBootID()
 	s.pending.uploads = map[state.TreeID]*pendingUpload{}
 	return s
 }

@@ -3,7 +3,9 @@ package datastore
 import (
 	"context"
 	"maps"
+	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -103,8 +105,8 @@ func (s *Store) yieldRoom(ctx context.Context) time.Duration {
 	return probeEvery
 }
 
-// yieldToFetches gives up spare versions for a node that cannot fetch an input. Only its size shows that the disk is
-// this server's. Each need is served once, as the fetch then takes that room.
+// yieldToFetches gives up spare versions for a node that cannot fetch an input. It takes a disk of equal size on this
+// machine for the server's. Each need is served once, as the fetch then takes that room.
 func (s *Store) yieldToFetches() part.Pass {
 	served := map[workload.NodeID]int64{}
 	return func(ctx context.Context) time.Duration {
@@ -115,7 +117,7 @@ func (s *Store) yieldToFetches() part.Pass {
 			if shortage.FetchNeeds == served[node] || v.OutOfReach(node) {
 				continue
 			}
-			if d, _ := s.disk(); d.Size != shortage.Size {
+			if d, _ := s.disk(); d.Size != shortage.Size || v.Nodes.At(node).Boot != s.boot {
 				continue
 			}
 			if s.makeRoom(ctx, func(workload.Disk) int64 { return shortage.FetchNeeds }) == nil {
@@ -126,6 +128,11 @@ func (s *Store) yieldToFetches() part.Pass {
 		}
 		return pause
 	}
+}
+
+func readBootID() workload.BootID {
+	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // Without it, no node counts as local.
+	return workload.BootID(strings.TrimSpace(string(id)))
 }
 
 // evictable lists the spare versions whose pieces a sweep of the servers' folders would delete.

@@ -152,14 +152,16 @@ func TestOlderVersionsGiveWayToAFetchOnTheirDisk(t *testing.T) {
 	r := newRig(t)
 	pass, needs := r.store.yieldToFetches(), r.free-3.5*pieceSize
 	r.state.Data.Faults = map[workload.NodeID][]workload.TransferFault{"n1": {{}}}
-	waitOn := func(disk workload.Disk) {
-		r.state.Nodes.Put("n1", state.Node{ID: "n1", Shortage: workload.DiskShortage{Disk: disk, FetchNeeds: needs}})
+	waitOn := func(boot workload.BootID, disk workload.Disk) {
+		r.state.Nodes.Put("n1", state.Node{ID: "n1", Boot: boot, Shortage: workload.DiskShortage{Disk: disk, FetchNeeds: needs}})
 		pass(t.Context())
 	}
-	waitOn(workload.Disk{Size: 2 * rigDisk.Size})
+	waitOn("other", rigDisk)
+	r.expectVersions("for an equal machine", "ab", "ac", "ad")
+	waitOn(readBootID(), workload.Disk{Size: 2 * rigDisk.Size})
 	r.expectVersions("for another disk", "ab", "ac", "ad")
-	waitOn(rigDisk)
+	waitOn(readBootID(), rigDisk)
 	r.free -= pieceSize
-	waitOn(rigDisk)
+	waitOn(readBootID(), rigDisk)
 	r.expectVersions("once the fetch runs", "ac", "ad")
 }
