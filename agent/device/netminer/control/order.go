@@ -368,7 +368,7 @@ func (m *Miner) targetSettings(ctx context.Context, ctrl controller, o Order, fr
 	}
 	if o.Power > 0 {
 		if from.Power == nil || !protocols[family].powerTarget {
-			return to, workload.Errorf(workload.Invalid, "%s has no power target in watts", family)
+			return to, workload.Errorf(workload.Invalid, "%s has no power target in watts: remove powerCap from its DeviceProfile", family)
 		}
 		to.Power = new(o.Power)
 		if s, ok := ctrl.(presetChooser); ok {
