@@ -45,7 +45,7 @@ func addCompletions(a *command.App, cmd *cobra.Command) {
 // complete returns the words of a vocabulary that begin with what was typed, and were not given before.
 func complete(a *command.App, cmd *cobra.Command, v vocabulary, given []string, typed string) ([]string, cobra.ShellCompDirective) {
 	cluster := newLookup(a, cmd, completionTimeout)
-	ctx, cancel := context.WithTimeout(cmd.Root().Context(), cluster.timeout)
+	ctx, cancel := context.WithTimeout(cmd.Root().Context(), cluster.app.Remote.Timeout)
 	defer cancel()
 	defer cluster.close()
 	var words []string
@@ -67,25 +67,20 @@ func complete(a *command.App, cmd *cobra.Command, v vocabulary, given []string, 
 
 // lookup asks a cluster for names. It has a connection of its own, which prints nothing and gives up early.
 type lookup struct {
-	app     *command.App
-	cmd     *cobra.Command
-	timeout time.Duration
-	client  *client.Client
+	app    *command.App
+	cmd    *cobra.Command
+	client *client.Client
 }
 
 // newLookup returns a lookup with a short timeout, unless the command line has its own --timeout.
 func newLookup(a *command.App, cmd *cobra.Command, timeout time.Duration) *lookup {
-	if cmd.Flags().Changed("timeout") {
-		timeout = a.Remote.Timeout
-	}
-	return &lookup{app: a, cmd: cmd, timeout: timeout}
+	a.ExtendTimeout(cmd, timeout)
+	return &lookup{app: a, cmd: cmd}
 }
 
 func (l *lookup) connect() (c *client.Client, err error) {
 	if l.client == nil {
-		remote := l.app.Remote
-		remote.Timeout = l.timeout
-		l.client, err = remote.Dial(l.app.Env, release.Version(), io.Discard, false)
+		l.client, err = l.app.Remote.Dial(l.app.Env, release.Version(), io.Discard, false)
 	}
 	return l.client, err
 }

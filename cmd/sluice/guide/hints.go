@@ -109,7 +109,7 @@ func withHint(ctx context.Context, a *command.App, cmd *cobra.Command, err error
 		return err
 	}
 	cluster := newLookup(a, cmd, hintTimeout)
-	ctx, cancel := context.WithTimeout(ctx, cluster.timeout)
+	ctx, cancel := context.WithTimeout(ctx, cluster.app.Remote.Timeout)
 	defer cancel()
 	defer cluster.close()
 	for _, w := range givenWords(cmd, args) {
