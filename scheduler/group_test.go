@@ -119,8 +119,9 @@ func (g *testGroup) start(id string, join ...string) *Server {
 		// Patient, as entries of 2 MiB take their time where the race detector
 		// looks on.
 		WriteDeadline: time.Minute,
-		Etcd:          etcd.Options{Endpoints: slices.DeleteFunc([]string{g.store}, func(e string) bool { return e == "" }), Timeout: cmp.Or(g.storeTimeout, stallLimit)},
-		Snapshots:     raftlog.Snapshots{Interval: 20 * time.Millisecond, Threshold: 8, Trailing: 2},
+		Etcd: etcd.Options{Endpoints: slices.DeleteFunc([]string{g.store}, func(e string) bool { return e == "" }),
+			Timeout: cmp.Or(g.storeTimeout, stallLimit)},
+		Snapshots: raftlog.Snapshots{Interval: 20 * time.Millisecond, Threshold: 8, Trailing: 2},
 		Fatal: func(err error) {
 			if !mayEnd {
 				g.t.Errorf("server %s: %v", id, err)

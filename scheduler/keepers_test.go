@@ -80,7 +80,8 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 			t.Errorf("server %s: key on disk %v, %v", s.conf.ID, onDisk(s), err)
 		}
 		before := s.keys.Credential().Leaf()
-		if err := again(func() error { return s.authority.Renew(ctx, time.Now()) }); err != nil || before.Equal(s.keys.Credential().Leaf()) || !s.keys.Credential().CoversHosts([]string{"127.0.0.1"}) {
+		if err := again(func() error { return s.authority.Renew(ctx, time.Now()) }); err != nil || before.Equal(s.keys.Credential().Leaf()) ||
+			!s.keys.Credential().CoversHosts([]string{"127.0.0.1"}) {
 			t.Errorf("server %s does not renew its certificate: %v", s.conf.ID, err)
 		}
 	}

@@ -75,7 +75,10 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 		t.Errorf("raised without a backup: %v", err)
 	}
 	s1.record.NoteBackup(s2.machine.View().Index) // another than the leader may have taken it
-	if err := again(func() error { _, err := s2.IssueToken(ctx, "person", "ann", []string{"viewer"}, 0, "bob"); return err }); workload.KindOf(err) != workload.Unavailable && err != nil {
+	if err := again(func() error {
+		_, err := s2.IssueToken(ctx, "person", "ann", []string{"viewer"}, 0, "bob")
+		return err
+	}); workload.KindOf(err) != workload.Unavailable && err != nil {
 		t.Fatal(err)
 	}
 	if err := raiseHeard(); workload.KindOf(err) != workload.Conflict || !strings.Contains(err.Error(), "older than the last change") {

@@ -202,7 +202,8 @@ func (f *fakeServer) GetStatus(context.Context, *sluicev1.GetStatusRequest) (*sl
 		Quotes:    []*sluicev1.Quote{{Feed: "btc-usd", Value: 64_000_000_000, Unit: "micro", AtMs: base, AgeMs: 40_000}, {Feed: "kheavy", Value: 5_123_400, Unit: "micro_per_hour", Scale: 12, AgeMs: 900_000, Stale: true}},
 		AllMining: money(300_000, 90_000), AllParked: money(0, 9_000), GainMicroPerHour: new(int64(31_000)),
 		Targets:     []*sluicev1.TargetStatus{{Name: "ai-share", Use: "training", ActualPpm: 250_000, MinPpm: 100_000, MaxPpm: -1}, {Name: "ai-more", Use: "training", ActualPpm: 250_000, MinPpm: 500_000, MaxPpm: 600_000, Code: "NO_FIT", Text: "too few fitting jobs"}},
-		ConfigState: "ok", Sites: []*sluicev1.SiteStatus{{Name: "bratsk-1", Zone: "Asia/Irkutsk", CapW: 8_500_000, NowW: 900, EstimatedW: 600, EnergyMicroPerKwh: 100_000, EnergyKnown: true}}, Sim: true,
+		ConfigState: "ok", Sites: []*sluicev1.SiteStatus{{Name: "bratsk-1", Zone: "Asia/Irkutsk", CapW: 8_500_000, NowW: 900, EstimatedW: 600,
+			EnergyMicroPerKwh: 100_000, EnergyKnown: true}}, Sim: true,
 	}, nil
 }
 

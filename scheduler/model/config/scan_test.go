@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // abuse are the inputs on which the YAML library alone takes long, much
@@ -252,9 +254,9 @@ func FuzzParse(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		start := time.Now()
-		docs, err := Parse("fuzz.yaml", data)
-		if d := time.Since(start); d > 5*time.Second {
+		var docs []Document
+		var err error
+		if d := wait.Timed(func() { docs, err = Parse("fuzz.yaml", data) }); d > 5*time.Second {
 			t.Fatalf("took %s", d)
 		}
 		if err != nil {

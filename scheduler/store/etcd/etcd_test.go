@@ -15,6 +15,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
@@ -373,12 +374,12 @@ func TestB1B10ClosedEtcdIsUnavailableInTime(t *testing.T) {
 			return err
 		},
 	} {
-		start := time.Now()
-		err := call()
+		var err error
+		d := wait.Timed(func() { err = call() })
 		if workload.KindOf(err) != workload.Unavailable || workload.NextOf(err) == "" {
 			t.Errorf("%s: %v (next %q)", name, err, workload.NextOf(err))
 		}
-		if d := time.Since(start); d > 4*time.Second { // by the default it would take longer than that
+		if d > 4*time.Second { // by the default it would take longer than that
 			t.Errorf("%s took %s", name, d)
 		}
 	}

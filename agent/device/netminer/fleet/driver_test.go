@@ -244,11 +244,12 @@ func TestAHungDeviceDelaysNobody(t *testing.T) {
 	ctx := t.Context()
 	// Its web server answers, so it is known; its API never does.
 	wait.Until(t, "the driver lists its miners", func() bool { list, err := d.Discover(ctx); return err == nil && len(list) <= 1 })
-	began := time.Now()
-	if _, err := d.Sample(ctx, "asic-nothing"); workload.KindOf(err) != workload.NotFound {
-		t.Error(err)
-	}
-	if took := time.Since(began); took > time.Second {
+	took := wait.Timed(func() {
+		if _, err := d.Sample(ctx, "asic-nothing"); workload.KindOf(err) != workload.NotFound {
+			t.Error(err)
+		}
+	})
+	if took > time.Second {
 		t.Errorf("a sample waited %v for another device", took)
 	}
 }
