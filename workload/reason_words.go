@@ -129,6 +129,7 @@ var words = map[Code]wording{
 		"Job {for job} preempted it.",
 		"It was preempted, because power in {zone} is curtailed to {may draw} by {lowered by}.",
 		"It was preempted, because power in {zone} is capped at {may draw}.",
+		"It was preempted to keep to {rule}.",
 		"It was preempted, because another use earns more than its bid of {bid|bid}.",
 		"It was preempted for a use that earns more.",
 	}},

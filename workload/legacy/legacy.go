@@ -42,6 +42,7 @@ const (
 	FromCheckpoint     Behaviour = "from-checkpoint"
 	LastingCheckpoints Behaviour = "lasting-checkpoints"
 	TariffDocuments    Behaviour = "tariff-documents"
+	ArrivalOrder       Behaviour = "arrival-order"
 )
 
 // Everything retires all behaviours at once.
@@ -87,6 +88,7 @@ var Entries = []Entry{
 	{FromCheckpoint, 13, "checkpoint.from takes one job's checkpoint without its folder", "write ID_INDEX, and expect that job's files"},
 	{LastingCheckpoints, 13, "ended jobs keep their local checkpoints when their tenant needs room", "fetch those that you need"},
 	{TariffDocuments, 13, "tariff list and remove mean Tariff documents unless they have --site or --on", "use sluice policy get or delete"},
+	{ArrivalOrder, 14, "equal jobs start by their wait, whatever their time limits", "order jobs with after or a priority"},
 }
 
 // restored holds the version that brought a behaviour back after a release had dropped it.

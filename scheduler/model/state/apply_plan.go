@@ -12,7 +12,7 @@ func (s *State) applyPlan(p Plan) Result {
 	c := &planCheck{s: s, p: p, bad: map[int]bool{}, taken: map[workload.DeviceID]bool{}, stopped: map[workload.JobID]bool{}, started: map[workload.JobID]bool{}}
 	parts := c.check()
 	for _, st := range parts.stops {
-		s.stop(st.Job, st.Reason, st.Reason.Code != workload.CodeTimeLimit)
+		s.applyStop(st)
 	}
 	for _, m := range parts.moves {
 		s.move(s.Devices.At(m.Device), m, s.Index)
@@ -64,7 +64,7 @@ func (s *State) start(st Start) {
 	last, _ := j.Current()
 	a := Attempt{Number: last.Number + 1, Phase: workload.Reserved, Epoch: workload.Epoch(s.Index), Created: s.At,
 		Freed: make([]bool, n), Up: make([]bool, n), Done: make([]bool, n), Reason: st.Reason,
-		Grace: j.Grace(s.Policy.Cluster().MaxGrace)}
+		Grace: j.Grace(s.Policy.Cluster().MaxGrace), Passed: st.Passed}
 	a.Inputs, _ = s.InputsOf(&j.Spec)
 	s.fallBack(&j)
 	for rank, seat := range st.Devices {

@@ -64,6 +64,7 @@ type Start struct {
 	Job     workload.JobID  `json:"job"`
 	Devices []Seat          `json:"devices"` // in rank order
 	Reason  workload.Reason `json:"reason"`
+	Passed  workload.Rate   `json:"passed,omitempty" since:"15"` // See Attempt.
 }
 
 // Seat is one device of a gang.
@@ -79,6 +80,7 @@ type Stop struct {
 	Job     workload.JobID  `json:"job"`
 	Attempt int             `json:"attempt"`
 	Reason  workload.Reason `json:"reason"`
+	Cause   StopCause       `json:"cause,omitempty" since:"15"`
 }
 
 // Wait records why a job is not placed.

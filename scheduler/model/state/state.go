@@ -331,6 +331,10 @@ type Attempt struct {
 	Reason workload.Reason  `json:"reason"`
 	// Preempted: told to stop for a better use, so its end is no failure.
 	Preempted bool `json:"preempted,omitempty"`
+	// Cause is set if a round has chosen the stop; see StopCause.
+	Cause StopCause `json:"cause,omitempty"`
+	// Passed is the highest bid x priority that its turn let it pass. No bid up to that stops it.
+	Passed workload.Rate `json:"passed,omitempty"`
 	// Grace is how long it gets to save itself. It is fixed at the start, as its
 	// shims count with it for as long as they run.
 	Grace time.Duration `json:"grace,omitempty"`
