@@ -97,6 +97,7 @@ func (w *world) accepted(c state.Command) {
 	w.onCommand(c)
 	w.checkPreemptions(c)
 	if c.Plan != nil {
+		w.checkStopCauses(c.Plan)
 		w.countSpans(c.Plan)
 		w.checkReplicaStops(c.Plan)
 	}

@@ -261,20 +261,7 @@ func switchCost(m *machine, to use) float64 {
 	cost := revenue(m, to).value * max(m.warmUp, defaultWarmUp[m.kind]).Hours()
 	if from := m.use(); from.job != nil {
 		lost := m.n.w.now - m.proc.began + from.job.Spec.Checkpoint.Grace + time.Minute
-		cost += revenue(m, from).value*lost.Hours() + m.seniority()
+		cost += revenue(m, from).value * lost.Hours()
 	}
 	return cost
-}
-
-// seniority returns the most that its wait adds to the claim of the machine's job. A day's wait is worth the best
-// bid on the fastest GPU, and counts in steps.
-func (m *machine) seniority() float64 {
-	w, best := m.n.w, 0.0
-	for _, j := range w.state.Jobs.Refs() { // The order does not matter for a maximum.
-		if !j.Phase.Final() {
-			best = max(best, g2.priceFor(j.Spec))
-		}
-	}
-	waited := w.began.Add(m.proc.began).Sub(m.use().job.Submitted)
-	return best * waited.Truncate(10*time.Minute).Hours() / 24
 }

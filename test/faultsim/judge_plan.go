@@ -255,6 +255,7 @@ func (s *planSearch) fill(from int, gains []float64) {
 	improved := firstImproved(s.goals, hope)
 	switch {
 	case improved == nil:
+	case improved == &s.goals[len(s.goals)-1] && s.breaksRanks(): // Money alone is no cause.
 	case from == len(s.machines):
 		s.found = improved
 	case s.plan[from].job != nil:

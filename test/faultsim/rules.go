@@ -65,13 +65,14 @@ const (
 
 // These rules hold once the cluster has come to rest.
 const (
-	ruleBack   rule = "every node is back and runs what the state says"
-	ruleDone   rule = "every job has ended, or is told why not"
-	ruleQuiet  rule = "without a fault nothing moves"
-	ruleCycles rule = "without new input, no job loses its devices twice"
-	rulePlan   rule = "no plan is clearly better"
-	ruleAdvice rule = "advice and quotes hold when they are followed"
-	ruleMoney  rule = "the books agree with pool, meter and bill"
+	ruleBack      rule = "every node is back and runs what the state says"
+	ruleDone      rule = "every job has ended, or is told why not"
+	ruleQuiet     rule = "without a fault nothing moves"
+	ruleCycles    rule = "without new input, no job loses its devices twice"
+	ruleStopCause rule = "every stop has a cause, and none is for an equal or lower rank"
+	rulePlan      rule = "no plan is clearly better"
+	ruleAdvice    rule = "advice and quotes hold when they are followed"
+	ruleMoney     rule = "the books agree with pool, meter and bill"
 )
 
 // Violation is a broken promise.

@@ -28,6 +28,8 @@ type Options struct {
 	Strict bool
 	// Trace receives a line for every event of note.
 	Trace func(string)
+	// Quiet says that no limit, target or price could stop a job.
+	Quiet bool
 }
 
 // world is one run.

@@ -49,14 +49,14 @@ func TestAGrowingServiceCostsEqualJobsTheLeastWork(t *testing.T) {
 	s.wantServing(4)
 }
 
-func TestOnlyALargeGapBesideAServiceStopsAnEqualJob(t *testing.T) {
-	for gap, want := range map[int]int{1: 0, 3: 1} {
+func TestNoGapBesideAServiceStopsAnEqualJob(t *testing.T) {
+	for _, gap := range []int{1, 3} {
 		s := newServed(t, 11-gap, 12)
 		small := s.submitEndless(1, 3e6)
 		s.playFor(time.Minute)
 		s.submitEndless(1+gap, 3e6)
 		s.playFor(2 * time.Minute)
-		s.wantStops("for a wider job", want, small)
+		s.wantStops("for a wider job", 0, small)
 	}
 }
 

@@ -21,7 +21,7 @@ func (rb *gangHoldBuilder) admit() {
 	if len(rb.holds) == 0 {
 		return
 	}
-	rb.admitted = map[leeway]int{}
+	rb.admitted, rb.outbid = map[leeway]int{}, map[stopRank][]int{}
 	free := rb.inventory.freeDevices(rb.excluded)
 	for _, m := range rb.queue.byStrength() {
 		rb.admitOne(&rb.queue.kins[rb.queue.kinAt[m.id]], m, free)
@@ -37,6 +37,7 @@ func (rb *gangHoldBuilder) admitOne(k *kin, m member, free []int) {
 		return
 	}
 	held, late := map[int]int{}, map[int]bool{} // The keys are classes.
+	outbids := true                             // It waits only for the turn of lower bids, which cannot start yet.
 	for _, h := range rb.holds {
 		if stronger(h.by, m) >= 0 || !rb.inventory.suits(k.spec, rb.inventory.classes[h.class]) {
 			continue
@@ -44,7 +45,11 @@ func (rb *gangHoldBuilder) admitOne(k *kin, m member, free []int) {
 		if k.key.replica && rb.terms.replicas[h.by.id] { // That replica starts in this round anyway.
 			continue
 		}
+		if sharesTurn(h.by, m) {
+			continue
+		}
 		inTheWay := !rb.endsBefore(m.entry.job, h.at)
+		outbids = outbids && h.by.level == plain && h.by.base < m.base && h.free < h.width
 		for ci, kept := range h.kept { // The order does not matter for sums.
 			held[ci] += kept
 			if inTheWay {
@@ -63,10 +68,41 @@ func (rb *gangHoldBuilder) admitOne(k *kin, m member, free []int) {
 	for ci := range late { // Each class stands alone.
 		room := max(free[ci]-held[ci], 0)
 		rb.admitted[leeway{m.id, ci}] = room
+		if outbids {
+			rb.admitted[leeway{m.id, ci}] += rb.outbidDevices(m)[ci]
+		}
 		if narrowest(k.spec.Gang) <= rooms[rb.inventory.classes[ci].group] {
 			free[ci] -= min(widest(k.spec.Gang), room)
 		}
 	}
+}
+
+// sharesTurn reports whether two equal jobs got their turns within a day. Neither holds devices from the other, or an
+// overloaded fleet would idle for one gang after another.
+func sharesTurn(first, second member) bool {
+	return first.level == plain && first.base == second.base && second.turn > 0 && first.turn.Sub(second.turn) < turnAfter
+}
+
+// outbidDevices counts by class the devices of the running jobs whose stop a job's bid would repay.
+func (rb *gangHoldBuilder) outbidDevices(m member) []int {
+	rank := rb.waitingRank(m.entry, false)
+	if devices, known := rb.outbid[rank]; known {
+		return devices
+	}
+	devices := make([]int, len(rb.inventory.classes))
+	for _, e := range rb.activeJobs {
+		victim := rb.runningRank(e)
+		if !rb.excluded.goesOn(e) || !rb.queue.preemptible(e) || !rank.outranks(victim) {
+			continue
+		}
+		if workload.Rate(rank.value-victim.value).Over(int64(rank.payback), workload.Down) > e.claim.bid.Over(rb.lostMillis(e), workload.Up) {
+			for i := range rb.inventory.devicesOfJob(e) {
+				devices[rb.inventory.units[i].class]++
+			}
+		}
+	}
+	rb.outbid[rank] = devices
+	return devices
 }
 
 // limits reports whether holds limit a job in one of this hold's classes.

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // base holds what every step reads: the cluster, its policy, the clocks and the terms of the problem.
@@ -42,6 +43,8 @@ type base struct {
 	relocations relocations
 	// extraReplicas holds the needed replicas that wait above their service's minimum.
 	extraReplicas map[workload.JobID]bool
+	// shortFirst says that a wait counts against the time limit.
+	shortFirst bool
 }
 
 // newBase also returns the waiting jobs, so that a long queue is read only once.
@@ -58,6 +61,7 @@ func newBase(v *state.View, written *config.Set, now, wall workload.Instant, t t
 		b.terms.contracts = b.siteContracts()
 		b.terms.forecasts = b.forecastSites(last)
 	}
+	b.shortFirst = !v.Keeps(legacy.ArrivalOrder)
 	b.tuned = b.Policy.TunedCards()
 	b.jobRoster = b.listJobs(last)
 	return b, b.sortJobs()
@@ -118,8 +122,6 @@ type terms struct {
 	coming    []comingCap
 	// later asks for the long-run outcome of a policy: it ignores dwell and the limits on changes per round.
 	later bool
-	// afterDwell ends the minimum dwell of all devices and jobs; see brief_starts.go.
-	afterDwell bool
 	// sunk leaves out the one-time costs of a change. Otherwise a target would look free once its work has run for
 	// long.
 	sunk bool
@@ -127,22 +129,17 @@ type terms struct {
 	peaks []state.TargetPeak
 	// spared leaves out the devices that a stopped job has yet to leave; see leaving.go.
 	spared bool
-	// kept holds the running jobs that a pass protects. narrow keeps covered jobs within their
-	// guarantees, where no victim can outbid them. See undo.go.
-	kept   map[workload.JobID]bool
-	narrow bool
+	// kept holds the running jobs that a pass protects.
+	kept map[workload.JobID]bool
+	stopTerms
 	// targetsFirst lifts the running jobs that a guarantee covers instead of protecting them. offsets lets work on any
 	// device make up for a ceiling on a share. noExchanges leaves all victims to the solver. See target_passes.go.
 	targetsFirst, offsets, noExchanges bool
-	// ageless leaves out what waiting adds to the claims of jobs, and work below minRank counts for almost nothing.
+	// ageless gives no job its turn, and work below minRank counts for almost nothing.
 	// replicas holds the needed replicas that run on those terms, and therefore on any. See replica_rank.go.
 	minRank  int64
 	ageless  bool
 	replicas map[workload.JobID]bool
-	// aged, unless nil, holds the only jobs whose wait does more than break ties; see replica_victims.go.
-	aged map[workload.JobID]bool
-	// agingBid, unless nil, replaces the highest bid as the scale of waits; see aged_stops.go.
-	agingBid *workload.Rate
 	// elsewhere lists the replicas that keep off the nodes which have just failed them.
 	elsewhere []workload.JobID
 	// pilot is an unmeasured ASIC whose class must have one miner; see pilot.go.
@@ -153,8 +150,6 @@ type terms struct {
 	firstRests map[workload.DeviceID]int64
 	// capCuts holds the watts that caps leave for what jobs draw beyond their profiles; see overdraw.go.
 	capCuts map[zoneKey]int64
-	// minersYield ends the dwell of all miners.
-	minersYield bool
 	// measured counts jobs by their measured draw where that exceeds the profile.
 	measured bool
 

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"maps"
 )
 
 // Board is one round's question with the names behind its numbers. It does not change
@@ -97,11 +98,17 @@ func composeAfter(last *Board, v *state.View, written *config.Set, now, wall wor
 
 	// 4. What each class could mine, which a job has to beat.
 	b.mining, p.Mining = newMining(in, b.sites, b.inventory, b.dwell)
-	b.values = newValues(b.inventory, b.paces, b.mining, in.agingBid(b.queue.topBid))
+	b.values = newValues(b.inventory, b.paces, b.mining, in.topBid(b.queue.topBid))
 
 	// 5. Jobs and where they could run.
 	b.later = newLater(in, b.inventory, b.paces, b.queue, b.values)
 	b.calls = newCalls(in, b.inventory)
+	if evicted := b.callEvictions(); len(evicted) > 0 {
+		t = in.terms
+		maps.Copy(evicted, t.evicted)
+		t.evicted = evicted
+		return b.recompose(t)
+	}
 	unheld := startFilter{base: in, budgets: b.budgets, inventory: b.inventory, headroom: b.headroom, paces: b.paces, dwell: b.dwell,
 		later: b.later, calls: b.calls, reservations: b.reservations, gangHolds: &gangHolds{}, saving: newSaving(b.excluded, b.inventory, b.queue)}
 	reserve := gangHoldBuilder{base: in, filter: &unheld, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
@@ -137,6 +144,8 @@ func composeAfter(last *Board, v *state.View, written *config.Set, now, wall wor
 	}
 	clamp(p)
 	b.rows, p.Rows = countableRows(rules.names, p)
+	b.raisePaces()
+	b.pinJobs()
 	return b
 }
 

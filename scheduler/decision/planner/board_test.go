@@ -20,8 +20,8 @@ import (
 // writers lists, for each type that a Board holds, the functions that may write its fields.
 // A type's name stands for all its methods.
 var writers = map[string][]string{
-	"Board":     {"beginBoard", "composeAfter", "Board.withRows"},   // The last writes a copy.
-	"base":      {"newBase", "base.sortJobs", "base.withoutOffers"}, // The last writes a copy.
+	"Board":     {"beginBoard", "composeAfter", "Board.raisePaces", "Board.pinJobs", "Board.withRows"}, // The last writes a copy.
+	"base":      {"newBase", "base.sortJobs", "base.withoutOffers"},                                    // The last writes a copy.
 	"sites":     {"newSites"},
 	"zones":     {"newZones"},
 	"budgets":   nil,
@@ -35,9 +35,9 @@ var writers = map[string][]string{
 	"unit":      {"newLayout"},
 	"headroom":  {"newHeadroom", "headroom.lower", "headroom.keepSpare"},
 	"paces":     {"newPaces"},
-	"queue":     {"newQueue", "queue.addGuarantees", "queue.ask"},
+	"queue":     {"newQueue", "queue.addGuarantees", "queue.ask", "queue.addClaims"},
 	"kin":       {"newQueue", "lineup.kins", "queue.ask"},
-	"member":    {"newQueue", "queue.applyFairShare"},
+	"member":    {"newQueue", "queue.applyFairShare", "base.newMember", "claim.member"},
 	"dwell":     {"newDwell", "dwell.openForRoom"},
 	"mining":    {"miningBuilder"},
 	"cell":      {"miningBuilder"},

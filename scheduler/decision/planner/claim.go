@@ -12,13 +12,6 @@ import (
 // What makes one job's claim on devices stronger than another's of the same bid.
 // DESIGN.md has the formulae.
 const (
-	// agingSpan is the wait after which a job that pays its way has as good a
-	// claim as the best newcomer, agingStep the step in which waiting counts, so
-	// that a quiet queue asks the same question round after round.
-	agingSpan = 24 * time.Hour
-	agingStep = 10 * time.Minute
-	agingMost = 100 * workload.One
-
 	lowFactor  = workload.One / 2
 	highFactor = 2 * workload.One
 
@@ -47,7 +40,8 @@ const (
 type claim struct {
 	bid    workload.Rate
 	factor workload.PPM // priority x urgency
-	age    workload.PPM // time waited, in agingSpans
+	tie    workload.PPM // what it counts less than the first of the equal jobs in the queue
+	turn   bool         // it has waited for turnAfter
 	level  claimLevel
 	waited workload.Instant // ms, by the market clock
 	slack  workload.Instant // ms until it has to run without pause; only with a deadline
@@ -100,9 +94,7 @@ func (b *base) ownClaimFrom(basis claimBasis, j *state.Job) claim {
 	if basis.replica { // A replica never ends, so it would keep what it won by waiting for ever.
 		return c
 	}
-	if step := workload.Instant(agingStep.Milliseconds()); !b.terms.ageless {
-		c.age = min(workload.PPM(workload.MulDiv(int64(c.waited/step*step), int64(workload.One), agingSpan.Milliseconds(), workload.Down)), agingMost)
-	}
+	c.turn = !b.terms.ageless && int64(c.waited) >= turnAfter.Milliseconds()
 	if !basis.hasDeadline {
 		return c
 	}
@@ -117,12 +109,9 @@ func (b *base) ownClaimFrom(basis claimBasis, j *state.Job) claim {
 	return c
 }
 
-// agingBid returns the bid that scales what waiting adds to a job's value. Among several tenants it is the
+// topBid returns the bid that scales what a critical deadline adds to a job's value. Among several tenants it is the
 // highest that is paid, because a job that cannot start could bid anything for free.
-func (b *base) agingBid(highest workload.Rate) workload.Rate {
-	if b.terms.agingBid != nil {
-		return *b.terms.agingBid
-	}
+func (b *base) topBid(highest workload.Rate) workload.Rate {
 	if !b.gate.Shared() {
 		return highest
 	}
@@ -183,14 +172,8 @@ func waitClockOf(j *state.Job) waitClock {
 func (c waitClock) at(now workload.Instant) workload.Instant { return max(c.offset+c.rate*now, 0) }
 
 // first reports whether it is the job's turn, whatever others bring: it has
-// waited for an agingSpan, or goes before all bids.
-func (c claim) first() bool { return c.age >= workload.One || c.level != plain }
-
-// score is what a job counts for per reference GPU where jobs are only ranked,
-// top being the best bid in the queue.
-func score(base int64, age workload.PPM, top workload.Rate) int64 {
-	return base + workload.MulDiv(int64(top), int64(age), int64(workload.One), workload.Down)
-}
+// waited for turnAfter, or goes before all bids.
+func (c claim) first() bool { return c.turn || c.level != plain }
 
 // base is what a claim counts for per reference GPU before any wait.
 func (c claim) base() int64 {
@@ -199,7 +182,7 @@ func (c claim) base() int64 {
 
 // worth is what one device counts for in the decision, gross per hour, when it
 // runs a job that brings money and could bring other at the best other use. Only
-// the surplus over that use is scaled: priority, age and deadline decide between
+// the surplus over that use is scaled: priority and deadline decide between
 // jobs and never between a job and a coin; what loses against a coin counts for
 // its money alone. top is the greatest surplus of any job.
 func (c claim) worth(money market.Money, other, top workload.Rate) workload.Rate {
@@ -208,7 +191,7 @@ func (c claim) worth(money market.Money, other, top workload.Rate) workload.Rate
 		return money.Gross
 	}
 	scaled := workload.Rate(workload.MulDiv(int64(surplus), int64(c.factor), int64(workload.One), workload.Down))
-	scaled += workload.Rate(workload.MulDiv(int64(top), int64(c.age), int64(workload.One), workload.Down))
+	scaled -= workload.Rate(c.tie.Of(int64(scaled), workload.Down))
 	if c.level == critical {
 		scaled += workload.Rate(workload.MulDiv(int64(top), int64(urgencyMost), int64(workload.One), workload.Down))
 	}

@@ -9,14 +9,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func TestAClaimCountsPrioritySparenessAndWholeStepsOfWaiting(t *testing.T) {
+func TestAClaimCountsPrioritySparenessAndWaiting(t *testing.T) {
 	w := worldOfG1(t, 1)
 	id := w.submit("low", 1, "1", low)
 	w.patchJob(id, func(j *state.Job) { j.Standing.Spare = true })
 	w.pass(6*time.Hour + 9*time.Minute)
-	want := claim{bid: 1_000_000, factor: workload.One / 4, age: workload.One / 4, waited: 369 * minute}
+	want := claim{bid: 1_000_000, factor: workload.One / 4, waited: 369 * minute}
 	expect.Equal(t, "claim", w.composed().claimOf(w.s.Jobs.Ref(id)), want)
-	expect.Equal(t, "bid that scales the age", w.composed().agingBid(7), 7)
+	expect.Equal(t, "bid that scales a deadline", w.composed().topBid(7), 7)
 }
 
 func TestTimeBeforeNotBeforeIsAWaitInAClusterOfOneTenant(t *testing.T) {

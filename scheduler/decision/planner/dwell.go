@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -28,7 +29,7 @@ type dwell struct {
 
 // withinDwell reports whether a change is younger than the minimum dwell.
 func (b *base) withinDwell(changed workload.Instant) bool {
-	return !b.terms.afterDwell && b.Now-changed < workload.Instant(b.Cluster.MinDwell.Milliseconds())
+	return b.Now-changed < workload.Instant(b.Cluster.MinDwell.Milliseconds())
 }
 
 // dwells reports whether a device changed too recently to be moved by a price, or
@@ -52,6 +53,29 @@ func (s *sites) dwells(d *state.Device) bool {
 		return false
 	}
 	return d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Parked && d.Left != "" && s.parkedByPrice(d)
+}
+
+// minRestart is the least time that a miner loses by a restart.
+const minRestart = time.Minute
+
+// holds reports whether a device's dwell goes on. It ends if mining to its end would lose more than a restart costs.
+func (dw *dwell) holds(i int) bool {
+	d, c := dw.inventory.states[i], &dw.inventory.classes[dw.inventory.units[i].class]
+	if !dw.sites.dwells(d) {
+		return false
+	}
+	at := slices.IndexFunc(c.options, func(o market.Option) bool { return o.ID == d.Assigned.Option })
+	if at < 0 || c.options[at].Hash == 0 || dw.sites.byName[d.Site].lost {
+		return true
+	}
+	o := c.options[at]
+	money, _, priced := dw.sites.miningMoney(c, o)
+	loss := money.Energy - c.idle.Energy - money.Gross
+	if !priced || loss <= 0 {
+		return true
+	}
+	restart := max(dw.View.Rate(dw.Policy.Set, d).Warmup(o.Coin, o.Miner), minRestart)
+	return loss.Over(int64(d.AssignedAt.Add(dw.Cluster.MinDwell)-dw.Now), workload.Down) <= market.SwitchCost(restart, money)
 }
 
 // parkedByPrice reports whether it was the money that parked a device, so that
@@ -91,12 +115,11 @@ func (s *sites) curtailedBy(d *state.Device) string {
 func newDwell(in *base, sites *sites, as *excluded, s *inventory, q *queue) *dwell {
 	dw := &dwell{base: in, sites: sites, excluded: as, inventory: s, queue: q, locked: make([]bool, len(s.units)),
 		lifted: make([]bool, len(s.classes)), roomy: make([]bool, len(q.kins))}
-	for i, d := range s.states {
+	for i := range s.states {
 		if s.repeats[i] {
 			dw.locked[i] = dw.locked[i-1]
 		} else {
-			yields := in.terms.minersYield && d.Assigned.Kind == workload.Mining
-			dw.locked[i] = sites.dwells(d) && !s.units[i].remeasured && !yields
+			dw.locked[i] = dw.holds(i) && !s.units[i].remeasured
 		}
 	}
 	for ci, c := range s.classes { // Otherwise a job that has just started would pass its turn to leave on to a replica.
@@ -206,7 +229,7 @@ func (r *Round) strays() bool {
 	}
 	now := b.placement().Uses
 	for i, use := range r.Placed.Uses {
-		if use != now[i] && use.Kind != decide.UseJob && b.sites.dwells(b.inventory.states[i]) {
+		if use != now[i] && use.Kind != decide.UseJob && b.dwell.holds(i) {
 			return true
 		}
 	}
@@ -234,18 +257,6 @@ func (r *Round) keepDwell(solver solver) *Round {
 	t.lent = r.taken()
 	s := solver.again(r, t)
 	return r.choose(s, forLimits, s.placesJobsOf(r))
-}
-
-// stopMinersFirst ends the miners' dwell if a cap would otherwise stop a job to keep them running.
-func (r *Round) stopMinersFirst(solver solver) *Round {
-	b, victims := r.Board, r.preempted()
-	if len(victims) == 0 || !r.keepsDwellUnderCap() {
-		return r
-	}
-	t := b.terms
-	t.minersYield = true
-	result := solver.again(r, t)
-	return r.choose(result, forLimits, len(result.preempted()) < len(victims) && result.placesJobsOf(r))
 }
 
 // keepsDwellUnderCap reports whether a miner within its dwell goes on under a cap.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -26,6 +27,7 @@ type gangHoldBuilder struct {
 	queue     *queue
 	values    *values
 
+	outbid map[stopRank][]int // It caches outbidDevices.
 	*gangHolds
 }
 
@@ -179,6 +181,16 @@ func (r *releases) earliest(search gangSearch, group int) []int {
 	}
 }
 
+// latest picks a gang's devices among those that are free by an instant, the last ones first. If a wide job leaves more
+// than the gang needs, the devices that are free now thus stay open to other jobs.
+func (r *releases) latest(search gangSearch, group int, by workload.Instant) []int {
+	order := r.byRelease(group)
+	order = search.allowed(order[:sort.Search(len(order), func(n int) bool { return r.at[order[n]] > by })])
+	order = slices.DeleteFunc(order, func(i int) bool { return r.taken[i] })
+	slices.SortStableFunc(order, func(x, y int) int { return cmp.Compare(r.at[y], r.at[x]) })
+	return search.first(order)
+}
+
 func (r *releases) take(h chosen) {
 	for _, i := range h.devices {
 		r.taken[i] = true
@@ -230,6 +242,11 @@ func (rb *gangHoldBuilder) holdFor(r *releases, k *kin, width int) (best chosen,
 			continue
 		}
 		h := r.holdOn(devices, m, search.perNode)
+		if h.known() && h.free < width {
+			if later := r.latest(search, gi, h.at); len(later) == width {
+				h = r.holdOn(later, m, search.perNode)
+			}
+		}
 		if h.free == width && !rb.queue.claims[m.id].first() {
 			return chosen{}, false // It can start now, so the solver weighs it against the others.
 		}

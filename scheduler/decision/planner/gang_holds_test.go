@@ -102,7 +102,7 @@ func TestOnlyAGangThatCouldStartHoldsGPUs(t *testing.T) {
 func TestAJobWhoseTurnHasComeHoldsEvenFreeGPUs(t *testing.T) {
 	w := worldOfG1(t, 2)
 	w.submit("old", 1, "1")
-	w.pass(agingSpan - time.Minute)
+	w.pass(turnAfter - time.Minute)
 	expect.Equal(t, "before its turn", w.holdsWithoutOwners(), nil)
 	w.pass(time.Minute)
 	expect.Equal(t, "at its turn", w.holdsWithoutOwners(), []hold{{width: 1, free: 1, kept: map[int]int{0: 1}, at: w.at}})

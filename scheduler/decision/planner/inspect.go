@@ -70,11 +70,10 @@ func (r *Round) Places(id workload.JobID) bool {
 	return offered && len(r.Jobs[pos]) > 0
 }
 
-// PriceDrops lists, in no order, the delays after which a queued job may suddenly need a lower bid: its claim ages, or
+// PriceDrops lists, in no order, the delays after which a queued job may suddenly need a lower bid: its turn comes, or
 // a running job saves, loses its protection or ends. The bid that it needs peaks just before each.
 func (b *Board) PriceDrops(id workload.JobID) []time.Duration {
-	queued := time.Duration(b.claimOf(b.View.Jobs.Ref(id)).waited) * time.Millisecond
-	drops := []time.Duration{agingStep - queued%agingStep}
+	drops := []time.Duration{turnAfter - time.Duration(b.claimOf(b.View.Jobs.Ref(id)).waited)*time.Millisecond}
 	for _, running := range b.active {
 		j, a, runs := b.attempt(running)
 		if !runs || a.Started == 0 {

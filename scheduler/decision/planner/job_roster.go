@@ -50,7 +50,7 @@ type runFacts struct {
 	width      int
 	positions  []int // These are the places of its devices in the roster of devices.
 	lead       time.Duration
-	saveMillis int64
+	stopMillis int64
 	unsaved    unsavedClock
 	// These count by the market clock.
 	started, protectedUntil workload.Instant
@@ -135,7 +135,7 @@ func (b *base) runFactsOf(j *state.Job, a *state.Attempt) runFacts {
 	f := runFacts{
 		width:            len(a.Devices),
 		lead:             b.lead(j),
-		saveMillis:       saving(j, a),
+		stopMillis:       StopMillis(j),
 		unsaved:          unsavedClockOf(j, a),
 		started:          a.Started,
 		protectedUntil:   never,

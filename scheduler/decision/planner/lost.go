@@ -18,7 +18,11 @@ func (b *base) killMicro(e *jobEntry, money market.Money) int64 {
 	if b.outranked(e.job) {
 		return 0
 	}
-	return min(int64(money.Gross.Over(b.lostMillis(e), workload.Up)), maxBidMicro) * int64(e.width)
+	lost := int64(money.Gross.Over(b.lostMillis(e), workload.Up))
+	if b.terms.payback > 0 { // The solver spreads it over the horizon.
+		lost = workload.MulDiv(lost, int64(b.horizon()), int64(b.terms.payback), workload.Up)
+	}
+	return min(lost, maxBidMicro) * int64(e.width)
 }
 
 // lostMillis is the run time that a stop loses on each of an attempt's devices.
@@ -26,7 +30,13 @@ func (b *base) lostMillis(e *jobEntry) int64 {
 	if e.replica {
 		return b.replicaStop(e.job, e.attempt)
 	}
-	return e.saveMillis + restartSeconds*1000 + int64(e.unsaved.at(b.Now))
+	return e.stopMillis + int64(e.unsaved.at(b.Now))
+}
+
+// StopMillis is the run time that a running job needs to save, and to start again.
+func StopMillis(j *state.Job) int64 {
+	a, _ := attemptOf(j)
+	return saving(j, a) + restartSeconds*1000
 }
 
 // saving is how long, in milliseconds, a stop is expected to take: the slowest of

@@ -53,7 +53,7 @@ func (mb *miningBuilder) addClass(ci int) {
 	var runs []market.Option
 	first := len(mb.cells)
 	for _, o := range c.options {
-		money, quoted, ok := mb.miningMoney(c, o)
+		money, quoted, ok := mb.sites.miningMoney(c, o)
 		if ok && mb.Now.Sub(quoted) > outdatedAfter && mb.outdated(c, o, current) {
 			continue
 		}
@@ -157,9 +157,9 @@ func (mb *miningBuilder) onOptions(c *class) (current, locked map[workload.Optio
 
 // miningMoney values an option for a class at the prices now; ok is false when
 // a price is missing or stale.
-func (mb *miningBuilder) miningMoney(c *class, o market.Option) (money market.Money, quoted workload.Instant, ok bool) {
-	price, quoted, ok := market.HeldYield(mb.Policy, o.Coin, mb.View.Quotes, mb.Now)
-	return c.miningMoney(o, price, market.Haircut(mb.Policy.Set, o.Coin, mb.View.Quotes), mb.sites.byName[c.site].priceOf(workload.Mining)), quoted, ok
+func (s *sites) miningMoney(c *class, o market.Option) (money market.Money, quoted workload.Instant, ok bool) {
+	price, quoted, ok := market.HeldYield(s.Policy, o.Coin, s.View.Quotes, s.Now)
+	return c.miningMoney(o, price, market.Haircut(s.Policy.Set, o.Coin, s.View.Quotes), s.byName[c.site].priceOf(workload.Mining)), quoted, ok
 }
 
 // Baseline is what two simpler rules would net now with the same devices: mine

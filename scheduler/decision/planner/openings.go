@@ -254,7 +254,7 @@ func (o *Openings) Insert(v *state.View, arrived []workload.JobID, wall workload
 	for _, id := range slices.Concat(owed, arrived) { // what was owed may run by now
 		if j, ok := v.Jobs.Get(id); ok && j.Phase == workload.Queued && j.NotBefore <= wall {
 			c := b.claimOf(&j)
-			queue = append(queue, member{id: id, level: c.level, score: c.base()})
+			queue = append(queue, member{id: id, level: c.level, base: c.base()})
 		}
 	}
 	slices.SortFunc(queue, stronger)

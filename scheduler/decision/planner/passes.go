@@ -10,18 +10,14 @@ import (
 // checked solve and all stages before its own.
 var passes = [][]pass{
 	{(*Round).weighExchanges},
-	{(*Round).avoidLeavingDevices, (*Round).keepDwell, (*Round).stopMinersFirst, (*Round).leaveRoomForFirstRests},
+	{(*Round).avoidLeavingDevices, (*Round).keepDwell, (*Round).leaveRoomForFirstRests},
 	{(*Round).keepGuarantees, (*Round).offsetCeilings, (*Round).weighOffers, (*Round).weighPeaks,
-		(*Round).choosePaces, (*Round).keepReplicas, (*Round).avoidChainedStops, (*Round).leaveRoomForOverdraw},
+		(*Round).choosePaces, (*Round).keepReplicas, (*Round).leaveRoomForOverdraw},
 	{(*Round).avoidFailedNodes},
 	{(*Round).fitMeasuredJobs},
 	{(*Round).putTargetsFirst},
+	{(*Round).checkStops},
 	{(*Round).prepareForCaps},
-	{(*Round).prepareForCalls},
-	{(*Round).avoidAgedStops},
-	{(*Round).avoidPettyStops},
-	{(*Round).avoidUndoneStops},
-	{(*Round).avoidBriefStarts},
 	{(*Round).relocateReplicas},
 	{(*Round).makeRoomForPilot},
 }

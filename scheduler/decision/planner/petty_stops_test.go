@@ -31,17 +31,3 @@ func TestAMissedFloorStopsAJobOnlyForARealGain(t *testing.T) {
 		expect.Equal(t, name, w.s.Jobs.At(id).Phase, c.want)
 	}
 }
-
-// A job that saves often and quickly loses less by a stop than half an hour of waiting is worth.
-func TestEqualJobsTakeTurnsAtMostOnceInAHorizon(t *testing.T) {
-	w := worldOfG1(t, 1)
-	saves := func(s *workload.Spec) { s.Checkpoint.Every, s.Checkpoint.Grace = time.Minute, time.Second }
-	a, b := w.submit("a", 1, "3", saves), w.submit("b", 1, "3", saves)
-	for range 36 {
-		w.run()
-		w.pass(5 * time.Minute)
-	}
-	if got := preemptions(w.s.Jobs.Ref(a)) + preemptions(w.s.Jobs.Ref(b)); got < 2 || got > 4 {
-		t.Errorf("got %d preemptions in three hours, want one of each first attempt, and at most one an hour after that", got)
-	}
-}

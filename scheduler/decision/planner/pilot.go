@@ -31,7 +31,8 @@ func (r *Round) findPilot() (pilot workload.DeviceID) {
 		if c.kind != workload.ASIC || !measures(c, cell.option) || cell.banned || cell.option.ID == c.key.fails {
 			continue
 		}
-		if b.rationsPower(c.site) || r.minesModel(c.key.model) || r.whyNotMeasured(cell.class, k).Code != workload.CodeCap {
+		rationed := b.pricesPower(c.site) || b.sites.byName[c.site].by != ""
+		if rationed || r.minesModel(c.key.model) || r.whyNotMeasured(cell.class, k).Code != workload.CodeCap {
 			continue
 		}
 		if pilot == "" || b.Problem.Mining[k].Current > 0 {
@@ -41,12 +42,11 @@ func (r *Round) findPilot() (pilot workload.DeviceID) {
 	return pilot
 }
 
-// rationsPower reports whether a site is curtailed, or an unknown draw could cost it more than the energy.
-func (b *Board) rationsPower(name workload.SiteName) bool {
+// pricesPower reports whether a site's draw may cost it more than the energy.
+func (b *Board) pricesPower(name workload.SiteName) bool {
 	_, charged := b.energy.peaks[name]
 	_, rationed := b.energy.quotas[name]
-	site := b.sites.byName[name]
-	return charged || rationed || site.by != "" || site.offer.name != ""
+	return charged || rationed || b.sites.byName[name].offer.name != ""
 }
 
 func (r *Round) minesModel(model workload.ModelName) bool {

@@ -24,6 +24,7 @@ type Round struct {
 	warm       *solve.Warm // to ask further questions from
 	// withoutShares is the answer before any share of a moving total was sought. It is nil without a demand charge.
 	withoutShares *Round
+	stops         map[workload.JobID]stop // It holds what mayStop has allowed.
 	relocations   []state.Relocation
 }
 
@@ -170,18 +171,13 @@ func (r *Round) uplift() int64 {
 func (r *Round) addStops(p *state.Plan) map[workload.DeviceID]int {
 	b := r.Board
 	groups := map[workload.DeviceID]int{}
-	var keptDraw []int64
 	for pos, id := range b.offering.jobs {
 		if b.Problem.Jobs[pos].Current == decide.None || len(r.Jobs[pos]) > 0 || b.exchanges.of(id) != nil {
 			continue
 		}
 		a, _ := b.View.Jobs.At(id).Current()
 		group := len(p.Stops) + 1
-		if keptDraw == nil {
-			keptDraw = r.keptJobDraw()
-		}
-		why := b.whyStopped(pos, keptDraw)
-		p.Stops = append(p.Stops, state.Stop{Group: group, Job: id, Attempt: a.Number, Reason: why})
+		p.Stops = append(p.Stops, r.stopOf(id, group))
 		for _, dev := range a.Devices {
 			groups[dev] = group
 		}
@@ -190,8 +186,7 @@ func (r *Round) addStops(p *state.Plan) map[workload.DeviceID]int {
 		group := len(p.Stops) + 1
 		for _, id := range x.victims {
 			a, _ := b.View.Jobs.At(id).Current()
-			p.Stops = append(p.Stops, state.Stop{Group: group, Job: id, Attempt: a.Number,
-				Reason: workload.Why(workload.CodePreempted, workload.FigForJob.Of(int64(x.job)))})
+			p.Stops = append(p.Stops, r.stopOf(id, group))
 			for _, dev := range a.Devices {
 				groups[dev] = group
 			}
@@ -201,13 +196,26 @@ func (r *Round) addStops(p *state.Plan) map[workload.DeviceID]int {
 	return groups
 }
 
+// stopOf returns the stop of a victim. Only a limit takes a job that checkStops has pinned.
+func (r *Round) stopOf(id workload.JobID, group int) state.Stop {
+	s, known := r.stops[id]
+	if !known {
+		s = stop{state.StopLimit, preemptedBy()}
+	}
+	return state.Stop{Group: group, Job: id, Attempt: r.Board.entryOf(id).attempt.Number, Reason: s.why, Cause: r.Board.View.LoggableCause(s.cause)}
+}
+
 // addEnds stops the jobs that end whatever is decided. They stand in no group: nothing
 // that takes the devices may hinder it.
 func (as *excluded) addEnds(p *state.Plan) {
 	for _, id := range as.active {
 		if why, ends := as.ends[id]; ends {
 			a, _ := as.View.Jobs.At(id).Current()
-			p.Stops = append(p.Stops, state.Stop{Job: id, Attempt: a.Number, Reason: why})
+			stop := state.Stop{Job: id, Attempt: a.Number, Reason: why}
+			if _, evicted := as.terms.evicted[id]; evicted && why.Code != workload.CodeTimeLimit {
+				stop.Cause = as.View.LoggableCause(state.StopLimit)
+			}
+			p.Stops = append(p.Stops, stop)
 		}
 	}
 }
@@ -323,7 +331,7 @@ func (r *Round) addStarts(p *state.Plan, groups map[workload.DeviceID]int) {
 		}
 		f := r.Placed.Uses[r.Jobs[pos][0]].Index
 		o := b.offering.offers[f]
-		st := state.Start{Job: id, Reason: r.whyTrains(f)}
+		st := state.Start{Job: id, Reason: r.whyTrains(f), Passed: r.passedBy(pos)}
 		for _, i := range r.Jobs[pos] {
 			dev := b.inventory.devices[i]
 			if g := groups[dev]; g > 0 {

@@ -2,7 +2,6 @@ package planner
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/power"
@@ -13,23 +12,17 @@ import (
 // Slow jobs may outgrow a promise after their start, as when nodes join or the bound falls. They run on for as long
 // as they can still save before the first possible call.
 
-// prepareForCalls stops the slow jobs with which a site could not follow a call that may come at any moment.
-func (r *Round) prepareForCalls(solver solver) *Round {
-	evicted, bySite := map[workload.JobID]workload.Reason{}, r.Board.calls.bySite
-	for site, calls := range bySite { // A job has one site, so the order does not matter.
+// callEvictions returns the slow jobs with which a site could not follow a call that may come at any moment.
+func (b *Board) callEvictions() map[workload.JobID]workload.Reason {
+	evicted := map[workload.JobID]workload.Reason{}
+	for site, calls := range b.calls.bySite { // A job has one site, so the order does not matter.
 		for _, c := range calls {
 			if c.unannounced && c.stuck > c.boundW {
-				r.addCallEvictions(evicted, site, c.call)
+				b.addCallEvictions(evicted, site, c.call)
 			}
 		}
 	}
-	if len(evicted) == 0 {
-		return r
-	}
-	t := solver.first.terms
-	maps.Copy(evicted, t.evicted) // An earlier cause stays the reason.
-	t.evicted = evicted
-	return r.choose(solver.again(r, t), forLimits, true)
+	return evicted
 }
 
 // slowJob is a running job that could not stop in time for a call.
@@ -41,13 +34,14 @@ type slowJob struct {
 // addCallEvictions keeps the slow jobs that fit a call's bound, the highest bid first, and evicts the others when their
 // lead has come. It counts no more than the start rule, so no evicted job starts again at once. It leaves out silent
 // nodes' work, as a short outage must not stop the jobs of other nodes.
-func (r *Round) addCallEvictions(evicted map[workload.JobID]workload.Reason, site workload.SiteName, c call) {
-	b := r.Board
+func (b *Board) addCallEvictions(evicted map[workload.JobID]workload.Reason, site workload.SiteName, c call) {
 	var jobs []slowJob
 	for _, id := range b.active {
 		j, a, runs := b.attempt(id)
 		_, leaves := evicted[id]
-		if !runs || leaves || r.Stops(id) || !b.stopsTooSlowly(j, c) || b.View.Devices.Ref(a.Devices[0]).Site != site {
+		_, listed := b.terms.evicted[id]
+		_, ends := b.excluded.ends[id]
+		if !runs || leaves || listed || ends || !b.stopsTooSlowly(j, c) || b.View.Devices.Ref(a.Devices[0]).Site != site {
 			continue
 		}
 		job := slowJob{Job: j}

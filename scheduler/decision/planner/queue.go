@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -61,30 +60,6 @@ type kin struct {
 	asked   int            // how many, from the head, this round asks about
 }
 
-// member is one job of a kind, kept small: a queue may hold 100,000.
-type member struct {
-	id     workload.JobID
-	entry  *jobEntry
-	base   int64 // its bid with its factor
-	age    workload.PPM
-	level  claimLevel
-	score  int64
-	behind int // This many tenants go before its own; see fair_share.go.
-}
-
-// stronger orders members of one kind and of several alike.
-func stronger(x, y member) int {
-	switch {
-	case x.level != y.level:
-		return cmp.Compare(y.level, x.level)
-	case x.score != y.score:
-		return cmp.Compare(y.score, x.score)
-	case x.behind != y.behind:
-		return cmp.Compare(x.behind, y.behind)
-	}
-	return cmp.Compare(x.id, y.id)
-}
-
 // lineup is the queued jobs by kind, in no order. newQueue takes it over.
 type lineup struct {
 	jobs   []*jobEntry
@@ -121,8 +96,8 @@ func (l *lineup) kins(in *base) []kin {
 		kins[i].members, members = members[:0:size], members[size:]
 	}
 	for n, e := range l.jobs {
-		k, c := &kins[l.kinds[n]], in.claimFrom(e.claim, e.job)
-		k.members = append(k.members, member{id: e.id, entry: e, base: c.base(), age: c.age, level: c.level})
+		k := &kins[l.kinds[n]]
+		k.members = append(k.members, in.newMember(e, k.key.limit))
 		if k.spec == nil {
 			k.spec = &e.job.Spec
 		}
@@ -143,7 +118,6 @@ func newQueue(in *base, waiting lineup, as *excluded, s *inventory) *queue {
 		k := &q.kins[i]
 		for n := range k.members {
 			m := &k.members[n]
-			m.score = score(m.base, m.age, q.topBid)
 			if q.owed[m.id] {
 				m.level = guaranteed
 			}
@@ -177,15 +151,15 @@ func (q *queue) ask(as *excluded, s *inventory) {
 		grant(&q.kins[i], wanted[i])
 		q.cut = q.cut || q.kins[i].asked < wanted[i]
 	}
-	q.kinAt, q.claims = make(map[workload.JobID]int, asked), make(map[workload.JobID]claim, asked)
+	q.kinAt = make(map[workload.JobID]int, asked)
 	for i := range q.kins {
 		for _, m := range q.kins[i].members[:q.kins[i].asked] {
-			q.claims[m.id] = m.claim(q.claimFrom(m.entry.claim, m.entry.job))
 			q.kinAt[m.id] = i
 			q.asked = append(q.asked, m.id)
 		}
 	}
 	slices.Sort(q.asked)
+	q.addClaims()
 }
 
 // places returns how many queued jobs the round may ask about.
@@ -405,4 +379,13 @@ func (q *queue) byStrength() (members []member) {
 	}
 	slices.SortFunc(members, stronger)
 	return members
+}
+
+// shareOf names in whose share of a round's bounds a kind counts. Without the default limits, all kinds
+// have one share.
+func (b *base) shareOf(k *kin) workload.TenantName {
+	if b.gate.Shared() {
+		return k.key.tenant
+	}
+	return ""
 }

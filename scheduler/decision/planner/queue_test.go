@@ -55,10 +55,8 @@ func TestWorthNeverCrossesTheOtherUse(t *testing.T) {
 		"plain":             {gross: 3100, claim: claim{factor: workload.One}, want: 3100},
 		"high":              {gross: 3100, claim: claim{factor: highFactor}, want: 5100},
 		"low still pays":    {gross: 3100, claim: claim{factor: lowFactor}, want: 2100},
-		"a day":             {gross: 3100, claim: claim{factor: workload.One, age: workload.One}, want: 3100 + 9000},
-		"an hour":           {gross: 3100, claim: claim{factor: workload.One, age: workload.One / 24}, want: 3100 + 374},
-		"at the edge ages":  {gross: 1100, claim: claim{factor: workload.One, age: workload.One}, want: 1100 + 9000},
-		"losing stays":      {gross: 1099, claim: claim{factor: highFactor, age: workload.One, level: critical}, want: 1099},
+		"losing stays":      {gross: 1099, claim: claim{factor: highFactor, level: critical}, want: 1099},
+		"behind equals":     {gross: 3100, claim: claim{factor: workload.One, tie: workload.One / 100}, want: 3080},
 		"critical":          {gross: 3100, claim: claim{factor: workload.One, level: critical}, want: 3100 + 36_000},
 		"nothing to nobody": {gross: 0, claim: claim{factor: lowFactor}, want: 0},
 	} {
@@ -593,7 +591,7 @@ func TestWaitingOnAnotherJobIsNotQueueing(t *testing.T) {
 func TestADayOfWaitingIsWorthTheBestBid(t *testing.T) {
 	w := twoMiningNodes(t)
 	old := w.submit("old", 1, "1")
-	w.pass(agingSpan)
+	w.pass(turnAfter)
 	weak, strong := w.submit("weak", 1, "2"), w.submit("strong", 1, "3")
 	b := w.composed()
 	expect.Equal(t, "ranks", b.queue.kinAt, map[workload.JobID]int{old: 0, strong: 1, weak: 2})

@@ -157,22 +157,6 @@ func (r *Round) keptJobDraw() []int64 {
 	return r.Board.jobDraw(kept)
 }
 
-// whyStopped returns the reason of a running job that the plan does not keep. A cap's stop has the code PREEMPTED
-// too, because Slurm's job states and the guarantees read that code.
-func (b *Board) whyStopped(pos int, keptDraw []int64) workload.Reason {
-	j, segments := b.View.Jobs.Ref(b.offering.jobs[pos]), b.Problem.SegmentsOf(b.Problem.Jobs[pos].Current)
-	for _, s := range segments {
-		if c := &b.inventory.classes[s.Class]; c.key.noTrain {
-			return c.by
-		}
-	}
-	why, zone := b.whyNoPower(j, segments, keptDraw)
-	if why.Code != workload.CodeCap {
-		return workload.Why(workload.CodePreempted, workload.FigBid.Of(b.Policy.Bid(j.Spec)))
-	}
-	return workload.Why(workload.CodePreempted, b.whyCapped(zone).Without(workload.FigLoweredSince, workload.FigUntil).Figures...)
-}
-
 // whyCapped returns the reason of a job that a zone's cap keeps off, with the order that lowers the cap and its period.
 func (b *Board) whyCapped(zone int, needs ...workload.Figure) workload.Reason {
 	figures := append([]workload.Figure{workload.FigZone.Of(b.zones.name(zone)), workload.FigMayDraw.Of(b.zones.list[zone].capW)}, needs...)

@@ -261,3 +261,11 @@ func (b *Board) jobsLackingNodes() (ids []workload.JobID) {
 	}
 	return ids
 }
+
+// next returns the round that follows once the nodes have carried out this one.
+func (r *Round) next(solver solver) *Round {
+	b := r.Board
+	plan, _ := r.Plan()
+	t := terms{rule: b.terms.rule, forecasts: b.terms.forecasts, contracts: b.terms.contracts}
+	return solver.decide(composeAfter(b, viewAfter(b.View, b.roster, plan, b.Now, b.Wall), b.written, b.Now, b.Wall, t), r.warm)
+}

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload/legacy"
 )
 
-// The solver compares sums, in which a wide or old job beats a replica that bids more. Needed replicas therefore get
+// The solver compares sums, in which a wide job beats a replica that bids more. Needed replicas therefore get
 // their devices in trial solves, in which the work that they outrank counts for almost nothing.
 
 const (
@@ -177,12 +177,6 @@ func (r *Round) placedReplicas() (placed []workload.JobID) {
 		}
 	}
 	return placed
-}
-
-// losesReplicas reports whether the round leaves out replicas that have won their devices by rank in another.
-func (r *Round) losesReplicas(o *Round) bool {
-	lost := slices.DeleteFunc(o.placedReplicas(), func(id workload.JobID) bool { return len(r.devicesOf(id)) > 0 })
-	return slices.ContainsFunc(lost, o.Board.goesByRank) && len(r.placedReplicas()) < len(o.placedReplicas())
 }
 
 // avoidFailedNodes decides again if a needed replica would return to a node that has just failed it, as only that

@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"github.com/sluice-project/sluice/scheduler/decision/admission"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -17,8 +16,7 @@ type ReplicaRoom struct {
 
 // RoomFor returns the estimate for a queued replica that serves.
 func RoomFor(v *state.View, id workload.JobID, now, wall workload.Instant) ReplicaRoom {
-	policy := v.EffectiveOf(v.Policy)
-	b := &base{View: v, Policy: policy, Now: now, Wall: wall, gate: admission.NewGate(v, policy.Rules)}
+	b := claimsBase(v, now, wall)
 	r := ReplicaRoom{base: b, successor: v.Jobs.Ref(id), used: map[workload.TenantName]int{}}
 	for other := range v.Jobs.Refs() { // The order does not matter for sums.
 		if j, a, runs := b.attempt(other); runs {

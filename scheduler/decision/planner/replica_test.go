@@ -29,7 +29,7 @@ func TestAnOldReplicaYieldsToASlightlyBetterBid(t *testing.T) {
 
 	// Waiting does not raise a replica's claim.
 	w.pass(72 * time.Hour)
-	if got := Compose(w.s.View(), w.s.Policy, w.at, w.at).claimOf(w.s.Jobs.Ref(replica)).age; got != 0 {
+	if got := Compose(w.s.View(), w.s.Policy, w.at, w.at).claimOf(w.s.Jobs.Ref(replica)).turn; got {
 		t.Errorf("got the age %d, want 0", got)
 	}
 }
@@ -74,12 +74,12 @@ func TestOnlyMoneyOutbidsANeededReplica(t *testing.T) {
 	replica := w.serve(1, 2_000_000)[0]
 	better, old := w.submit("better", 1, "3", savesOften), w.submit("old", 1, "1", savesOften)
 	w.run()
-	w.pass(20 * time.Hour) // The old job takes its turn from the other job, although the replica pays less.
+	w.pass(30 * time.Hour)
 	w.run()
 	w.run()
 	w.settled()
-	w.wantPhase(workload.Active, replica, old)
-	w.wantPhase(workload.Queued, better)
+	w.wantPhase(workload.Active, replica, better)
+	w.wantPhase(workload.Queued, old)
 	if got := len(w.s.Jobs.At(replica).Attempts); got != 1 {
 		t.Errorf("got %d attempts of the replica, want 1", got)
 	}

@@ -12,14 +12,8 @@ import (
 
 // These rules limit what the rank of waiting replicas costs jobs.
 
-const (
-	// maxUnsaved is the most run time that a job loses to an extra replica which bids no more.
-	maxUnsaved = time.Hour
-	// tieAgeDivisor leaves enough of a wait to order equal jobs, but too little to pay for a stop.
-	tieAgeDivisor = 1000
-	// A job may stop an equal one to fill minFill idle GPUs, or one for every minFill that work.
-	minFill = 8
-)
+// maxUnsaved is the most run time that a job loses to an extra replica which bids no more.
+const maxUnsaved = time.Hour
 
 // findExtraReplicas returns the queued replicas that their services do not need for their minimum.
 func (b *base) findExtraReplicas(queued []*state.Job) map[workload.JobID]bool {
@@ -87,99 +81,7 @@ func (r *Round) keepUnsavedWork(solver solver) *Round {
 	return r.choose(solver.again(r, b.terms.withholding(refused)), forMoney, true)
 }
 
-// avoidChainedStops chooses the victims beside a service by money and lost work. Otherwise a replica takes the job that
-// has waited least, which then ages and takes the next job of its bid, and so on.
-func (r *Round) avoidChainedStops(solver solver) *Round {
-	b := r.Board
-	if len(b.View.Services) == 0 || b.terms.ageless || b.View.Keeps(legacy.PatientReplicas) || len(r.preemptedJobs()) == 0 {
-		return r
-	}
-	replicas, entitled := r.placedReplicas(), r.entitledStarts()
-	serves := func(id workload.JobID) bool { return b.View.Jobs.Ref(id).Spec.Serving() != nil }
-	if !slices.ContainsFunc(replicas, serves) || len(entitled) == len(r.startingJobs()) {
-		return r
-	}
-	t := b.terms
-	t.aged, t.replicas = map[workload.JobID]bool{}, map[workload.JobID]bool{}
-	for _, id := range entitled {
-		t.aged[id] = true
-	}
-	survivors := r.survivors()
-	for _, id := range replicas {
-		t.replicas[id] = true
-		if safe := b.safeFrom(id, survivors); len(safe) > 0 {
-			t = t.keeping(safe)
-		}
-	}
-	waits := func(id workload.JobID) bool { return b.View.Jobs.Ref(id).Phase == workload.Queued }
-	if len(entitled) == 0 && !slices.ContainsFunc(replicas, waits) && !r.fillsManyDevices() {
-		t = t.keeping(r.jobsOnWantedDevices())
-	}
-	result := solver.restart(r, t)
-	wanted := slices.Concat(replicas, entitled)
-	complete := !slices.ContainsFunc(wanted, func(id workload.JobID) bool { return len(result.devicesOf(id)) == 0 })
-	return r.choose(result, forMoney, complete && result.lostWork() < r.lostWork())
-}
-
-// entitledStarts lists the starting jobs whose wait may pay for the round's stops. Such a job has another claim
-// than a victim, or has waited for an agingSpan without a break.
-func (r *Round) entitledStarts() (ids []workload.JobID) {
-	b, victims := r.Board, r.preemptedJobs()
-	for _, pos := range r.startingJobs() {
-		j := b.View.Jobs.Ref(b.offering.jobs[pos])
-		if j.Spec.Replica != nil {
-			continue
-		}
-		last, _ := j.Current()
-		turn := max(j.Submitted, j.Queued, last.Ended).Add(agingSpan)
-		differs := func(victim workload.JobID) bool { return b.baseClaim(victim) != b.baseClaim(j.ID) }
-		if b.Now >= turn || b.queue.claims[j.ID].level != plain || slices.ContainsFunc(victims, differs) {
-			ids = append(ids, j.ID)
-		}
-	}
-	return ids
-}
-
-// fillsManyDevices reports whether the round's starts are much wider than its stops. A small gap is not worth a stop, as
-// the next replica closes it.
-func (r *Round) fillsManyDevices() bool {
-	var filled, working int
-	for pos, devices := range r.Jobs {
-		working += len(devices)
-		if r.starts(pos) {
-			filled += len(devices)
-		}
-	}
-	for _, id := range r.preempted() {
-		_, a, _ := r.Board.attempt(id)
-		filled -= len(a.Devices)
-	}
-	return filled >= minFill || filled*minFill > working
-}
-
-// jobsOnWantedDevices lists the running jobs that the round keeps, or stops for other jobs.
-func (r *Round) jobsOnWantedDevices() []workload.JobID {
-	return slices.DeleteFunc(slices.Clone(r.Board.active), func(id workload.JobID) bool {
-		j, a, runs := r.Board.attempt(id)
-		return !runs || j.Spec.Replica != nil || (len(r.devicesOf(id)) == 0 && len(r.takersOf(*a)) == 0)
-	})
-}
-
-// preemptedJobs lists the round's victims that are no replicas.
-func (r *Round) preemptedJobs() []workload.JobID {
-	return slices.DeleteFunc(r.preempted(), func(id workload.JobID) bool { return r.Board.View.Jobs.Ref(id).Spec.Replica != nil })
-}
-
 // survivors lists the running jobs to which the round leaves their devices.
 func (r *Round) survivors() []workload.JobID {
 	return slices.DeleteFunc(slices.Clone(r.Board.active), func(id workload.JobID) bool { return len(r.devicesOf(id)) == 0 })
-}
-
-// lostWork sums what the round's victims lose, in GPU-milliseconds.
-func (r *Round) lostWork() (sum int64) {
-	for _, id := range r.preempted() {
-		e := r.Board.entryOf(id)
-		sum += r.Board.lostMillis(e) * int64(e.width)
-	}
-	return sum
 }

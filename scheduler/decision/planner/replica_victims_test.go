@@ -84,7 +84,7 @@ func TestOnlyTheMinimumTakesHoursOfUnsavedWork(t *testing.T) {
 	w.wantPhase(workload.Queued, replicas[2])
 }
 
-func TestAReplicasVictimStopsNoEqualJobForADay(t *testing.T) {
+func TestAReplicasVictimStopsNoEqualJob(t *testing.T) {
 	w := worldOfG1(t, 2)
 	a, b := w.submit("a", 1, "2", savesOften), w.submit("b", 1, "2", savesOften)
 	w.run()
@@ -98,21 +98,7 @@ func TestAReplicasVictimStopsNoEqualJobForADay(t *testing.T) {
 	expect.Equal(t, "stops within a day", stops(), 1)
 	w.pass(time.Hour)
 	w.run()
-	expect.Equal(t, "stops after a day", stops(), 2)
-}
-
-func TestOnlyALargeGapIsWorthTheStopOfAnEqualJob(t *testing.T) {
-	for gap, want := range map[int]workload.Phase{1: workload.Active, 3: workload.Queued} {
-		w := worldOfG1(t, 16)
-		w.serveMinimum(15 - gap)
-		small := w.submit("small", 1, "2", savesOften)
-		w.run()
-		w.pass(time.Hour)
-		w.submit("wider", 1+gap, "2", savesOften)
-		w.run()
-		w.settled()
-		w.wantPhase(want, small)
-	}
+	expect.Equal(t, "stops after a day", stops(), 1)
 }
 
 func TestAnUpgradedClusterPreemptsOnlyForTheMinimum(t *testing.T) {

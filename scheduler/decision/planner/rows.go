@@ -50,6 +50,8 @@ type rowName struct {
 	seeks workload.PPM
 	// paced is the amount that a period gives the present hour.
 	paced int64
+	// allowance is the amount that would use up a period's ceiling in the present hour.
+	allowance int64
 	// late says that too little time is left to bring a period's mean within the bound.
 	late bool
 	// irreplaceable says that no other work may take the place of a ceiling's use. The row then asks for nothing.
@@ -147,7 +149,11 @@ func (rb *rowBuilder) addBudgets() {
 		}
 		rb.row(n, row)
 	}
-	if limit := rb.Cluster.MaxPreemptions; limit != nil && !rb.terms.later {
+	limit := rb.Cluster.MaxPreemptions
+	if rb.terms.fewestStops {
+		limit = new(0)
+	}
+	if limit != nil && (!rb.terms.later || rb.terms.fewestStops) {
 		rb.row(n, decide.Row{Kind: decide.RowPreempt, Tier: tierOf(preemptTier, inJobs), Sense: decide.AtMost, Limit: int64(min(max(*limit, 0), decide.MaxCount))})
 	}
 }

@@ -20,7 +20,7 @@ type Rule struct {
 	// FixedUses gives each GPU one use. Those in MiningGPUs only mine, and all others run jobs or idle.
 	FixedUses  bool
 	MiningGPUs map[workload.DeviceID]bool
-	// JobsAtAnyPrice starts jobs whatever their energy costs, as a batch scheduler does.
+	// JobsAtAnyPrice starts jobs whatever their energy costs, by arrival with backfill, as a batch scheduler does.
 	JobsAtAnyPrice bool
 	// DailyBudget spends a quota evenly over its days; see daily_budget.go.
 	DailyBudget bool

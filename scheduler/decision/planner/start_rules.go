@@ -13,6 +13,7 @@ import (
 // startRules lists all that keeps a queued job from starting, whatever it bids. Rounds, immediate starts, holds and
 // exchanges apply the rules in this order, and explanations show their reasons.
 var startRules = []*startRule{
+	&successorRule,
 	&admissionRule,
 	&filesRule,
 	&tenantLimitRule,

@@ -20,8 +20,35 @@ type Submission struct {
 // TrySubmit decides the round after this one, on a view with one more job. The round begins from this
 // one, as it would on the leader. For waived, see state.Job.Waived.
 func (r *Round) TrySubmit(v *state.View, spec workload.Spec, now, wall workload.Instant, waived ...string) Submission {
-	job := state.Job{ID: v.NextJob, Spec: spec.Default(), Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: now, Waived: waived}
-	return r.decideWith(v, job, now, wall)
+	return r.TrySubmitMany(v, spec, 1, now, wall, waived...)
+}
+
+// TrySubmitMany is TrySubmit for several like jobs. The submission is that of the last.
+func (r *Round) TrySubmitMany(v *state.View, spec workload.Spec, jobs int, now, wall workload.Instant, waived ...string) Submission {
+	job, with := newJob(v, spec, now, waived), *v
+	with.Jobs = v.Jobs.Clone()
+	for range min(jobs, maxAsked) - 1 {
+		with.Jobs.Put(job.ID, job)
+		job.ID++
+	}
+	return r.decideWith(&with, job, now, wall)
+}
+
+func newJob(v *state.View, spec workload.Spec, now workload.Instant, waived []string) state.Job {
+	return state.Job{ID: v.NextJob, Spec: spec.Default(), Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: now, Waived: waived}
+}
+
+// MayPreempt reports, without a solve, whether a new job could outrank a running one.
+func MayPreempt(v *state.View, spec workload.Spec, now, wall workload.Instant, waived ...string) bool {
+	b, job := claimsBase(v, now, wall), newJob(v, spec, now, waived)
+	own, tenant := b.claimOf(&job), b.Policy.Tenant(job.Spec.Tenant)
+	first := own.level != plain || tenant != nil && tenant.Guarantee > 0
+	for _, j := range v.Jobs.Refs() { // Any match will do.
+		if j.Phase == workload.Active && (first || b.claimOf(j).base() < own.base()) {
+			return true
+		}
+	}
+	return false
 }
 
 // TryQueued decides the round after this one, on a later view in which a job is queued.

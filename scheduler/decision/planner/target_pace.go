@@ -144,13 +144,49 @@ func (p *period) paceFloor(need int64, now workload.Instant, startMillis int64) 
 
 // paceCeiling returns the present part of a mean that the rest of the period may have.
 func (p *period) paceCeiling(left int64, now workload.Instant) int64 {
-	rest := int64(p.until - now)
-	hour := max(int64(market.HourOf(now)+workload.HourMillis-now), quarter)
-	most := workload.MulDiv(left, rest, min(rest, hour), workload.Down) // The present hour gets no more than is left.
+	most := p.spentAtOnce(left, now)
 	if paying, _ := p.supply.Range(); left < paying {
 		return min(most, p.supply.Pace(left, 0))
 	}
 	return most
+}
+
+// spentAtOnce returns the amount with which the present hour would use all that is left.
+func (p *period) spentAtOnce(left int64, now workload.Instant) int64 {
+	rest := int64(p.until - now)
+	hour := max(int64(market.HourOf(now)+workload.HourMillis-now), quarter)
+	return workload.MulDiv(left, rest, min(rest, hour), workload.Down)
+}
+
+// allowance returns the most that running jobs may keep under a period's ceiling. It adds 1 % of one hour, so that no
+// rounding stops the jobs that meet the ceiling exactly.
+func (rb *rowBuilder) allowance(g *goal) int64 {
+	most := g.period.spentAtOnce(rb.remainder(g, decide.AtMost), rb.Now)
+	return workload.MulDiv(max(most, 0), 101, 100*decide.PPM, workload.Down)
+}
+
+// isPace reports whether a row is a period's ceiling whose allowance still carries the running jobs.
+func (b *Board) isPace(n rowName) bool {
+	if !n.pacesJobs() {
+		return n.goal != nil && n.goal.period != nil && n.sense == decide.AtMost
+	}
+	present, _ := b.reached(n.goal, b.presentWork())
+	return present <= n.allowance
+}
+
+// raisePaces lets the running jobs exceed the pace of a ceiling while its allowance lasts.
+func (b *Board) raisePaces() {
+	for i := range b.rows {
+		n := &b.rows[i]
+		if !n.pacesJobs() || n.seeks > 0 {
+			continue
+		}
+		present, _ := b.reached(n.goal, b.presentWork())
+		if kept := min(present, n.allowance); kept > n.amount {
+			n.amount = kept
+			b.Problem.Rows[i].Limit = min(kept-n.goal.aside, maxMiningMicro)
+		}
+	}
 }
 
 // lags reports whether the mean so far lies outside a bound. A period without a record has no lead either.

@@ -103,6 +103,9 @@ func (rb *rowBuilder) asking(n rowName, bound config.Bound) rowName {
 	case g.period != nil:
 		amount, late := rb.pace(g, n.sense)
 		n.paced, n.late = amount, late
+		if n.sense == decide.AtMost {
+			n.allowance = rb.allowance(g)
+		}
 		if g.moving && n.sense == decide.AtMost && bound.Value > 0 {
 			n.seeks = min(max(shareOf(amount, g.total), 1), workload.One)
 		} else {

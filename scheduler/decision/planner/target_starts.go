@@ -7,7 +7,7 @@ import (
 )
 
 // A period's ceiling lets jobs exceed its bound by an allowance that other hours leave unused. A start needs an allowance
-// that lasts, while a running job keeps to the pace alone.
+// that lasts, while a running job goes on until the allowance is used up.
 
 // pacesJobs reports whether a row is a period's ceiling on jobs.
 func (n rowName) pacesJobs() bool {

@@ -1,0 +1,88 @@
+package planner
+
+import (
+	"cmp"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// stopRank decides who may stop whom. It depends neither on a job's width nor on its wait.
+type stopRank struct {
+	level   claimLevel
+	value   int64 // It is bid x priority, for one GPU.
+	replica bool  // Its service needs it.
+	// payback is the time in which a waiting job must repay its victims' lost work.
+	payback workload.Instant
+	// passed is the value up to which a running job has rightly gone first, by its turn or a near deadline.
+	passed int64
+}
+
+func ownRank(e *jobEntry, c claim) stopRank {
+	return stopRank{level: c.level, value: claim{bid: c.bid, factor: e.claim.factor}.base(), replica: e.replica && !e.spare}
+}
+
+func (b *base) waitingRank(e *jobEntry, covered bool) stopRank {
+	rank := ownRank(e, b.ownClaimFrom(e.claim, e.job))
+	if covered {
+		rank.level = guaranteed
+	}
+	rank.payback = b.horizon()
+	if rank.level == plain && e.job.Spec.Limits.Time > 0 {
+		rank.payback = min(rank.payback, max(runLeft(e.job, b.Wall), 1))
+	}
+	return rank
+}
+
+func (b *base) runningRank(e *jobEntry) stopRank {
+	c := b.ownClaimFrom(e.claim, e.job)
+	rank := ownRank(e, c)
+	rank.passed = max(c.base(), int64(e.attempt.Passed))
+	if c.turn && !b.View.Has(state.FeatureStopCauses) { // The log cannot say whom it has passed.
+		rank.passed = maxBidMicro
+	}
+	return rank
+}
+
+// outranks reports whether a waiting job of this rank may stop a running one.
+func (s stopRank) outranks(victim stopRank) bool {
+	switch {
+	case s.level == critical && victim.replica:
+		return s.value >= victim.value
+	case s.level != victim.level:
+		return s.level > victim.level
+	case s.replica && !victim.replica:
+		return s.value >= victim.value
+	case s.level == critical:
+		return s.value > victim.value
+	}
+	return s.value > victim.passed
+}
+
+// compare orders waiting jobs, the higher rank last.
+func (s stopRank) compare(o stopRank) int {
+	order := cmp.Or(cmp.Compare(s.level, o.level), cmp.Compare(s.value, o.value))
+	return cmp.Or(order, compareBools(s.replica, o.replica))
+}
+
+func (b *base) horizon() workload.Instant { return workload.Instant(b.horizonMinutes() * minuteMillis) }
+
+// payback is the time in which the board's stops must repay their lost work.
+func (b *base) payback() workload.Instant { return cmp.Or(b.terms.payback, b.horizon()) }
+
+// passedBy returns the highest bid x priority that a starting job passes by its turn, or 0. Without that record, those
+// jobs would stop it at once.
+func (r *Round) passedBy(pos int) (passed workload.Rate) {
+	b := r.Board
+	own := b.queue.claims[b.offering.jobs[pos]]
+	if !own.turn || !b.View.Has(state.FeatureStopCauses) {
+		return 0
+	}
+	for _, k := range b.queue.kins {
+		last := k.members[len(k.members)-1]
+		if last.base > own.base() && !r.Places(last.id) && b.inventory.trains(k.spec, b.inventory.classes[r.offerOf(pos).class]) {
+			passed = max(passed, workload.Rate(last.base))
+		}
+	}
+	return passed
+}

@@ -1,0 +1,224 @@
+package planner
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// The solver's sum does not say which start needs which stop. If mayStop refuses a victim, narrower trials find the
+// stops that have a cause, and the last solve pins all other jobs.
+
+// maxRanksTried bounds the ranks for which one round seeks victims.
+const maxRanksTried = 4
+
+// stopTerms narrow a problem to one cause.
+type stopTerms struct {
+	// successors may stop jobs, and get no more than their guarantees cover. With exclusive, no other job starts.
+	successors map[workload.JobID]bool
+	exclusive  bool
+	payback    workload.Instant // It replaces the horizon for lost work, unless it is 0.
+	// fewestStops puts the number of stops after the targets, and before money.
+	fewestStops bool
+}
+
+// successorRule leaves the other jobs of a trial their holds and reasons.
+var successorRule = startRule{
+	checkJob: func(f *startFilter, r startRequest) (workload.Reason, bool) {
+		return r.job.Reason, f.terms.exclusive && !r.waits && !f.terms.successors[r.job.ID]
+	},
+}
+
+type stopSearch struct {
+	solver
+	proposed *Round
+	allowed  map[workload.JobID]stop
+}
+
+// checkStops returns a round in which every stop has a cause.
+func (r *Round) checkStops(solver solver) *Round {
+	if len(r.preempted()) == 0 || solver.first.terms.movable {
+		return r
+	}
+	s := &stopSearch{solver: solver, proposed: r, allowed: map[workload.JobID]stop{}}
+	result := *s.search()
+	forced, _ := s.causes(&result, nil)
+	maps.Copy(s.allowed, forced)
+	result.stops = s.allowed
+	return &result
+}
+
+func (s *stopSearch) search() *Round {
+	r := s.proposed
+	var pinned *Round
+	var row *servedRow
+	if slices.ContainsFunc(r.Board.Problem.Rows, steers) {
+		check := s.check(r, nil)
+		pinned = s.try(stopTerms{}, func(e *jobEntry) bool {
+			_, exceeds := check.exceedsLimit(e.id)
+			return exceeds && r.Stops(e.id)
+		})
+		row = r.rowServed(pinned)
+	}
+	quiet := len(r.startingJobs()) == 0
+	if (row == nil || quiet) && s.allowAll(r, row) {
+		return r
+	}
+	s.allowOwnCauses(row != nil)
+	if row != nil && row.cause != "" {
+		s.allowForRow(row, pinned)
+	}
+	if pinned == nil || len(s.allowed)+len(pinned.preempted()) > 0 {
+		pinned = s.try(stopTerms{}, noJob)
+	}
+	return s.serveRanks(pinned)
+}
+
+func noJob(*jobEntry) bool  { return false }
+func anyJob(*jobEntry) bool { return true }
+
+// try decides with all running jobs pinned, except the open ones and those that have a cause.
+func (s *stopSearch) try(narrow stopTerms, open func(*jobEntry) bool) *Round {
+	var pinned []workload.JobID
+	for _, e := range s.first.activeJobs {
+		if _, allowed := s.allowed[e.id]; e.runs && !allowed && !open(e) {
+			pinned = append(pinned, e.id)
+		}
+	}
+	t := s.first.terms.keeping(pinned)
+	t.stopTerms = narrow
+	return s.restart(s.proposed, t)
+}
+
+func (s *stopSearch) check(r *Round, row *servedRow) *stopCheck {
+	c := &stopCheck{Round: r, first: s.first, keptDraw: r.keptJobDraw(), dwells: r.keepsDwellUnderCap(), row: row}
+	for _, pos := range r.startingJobs() {
+		c.successors = append(c.successors, r.Board.offering.jobs[pos])
+	}
+	return c
+}
+
+// causes asks mayStop about a round's new victims, and reports whether it allows all.
+func (s *stopSearch) causes(r *Round, row *servedRow) (found map[workload.JobID]stop, all bool) {
+	found, all = map[workload.JobID]stop{}, true
+	check := s.check(r, row)
+	for _, id := range r.preempted() {
+		if _, known := s.allowed[id]; known {
+			continue
+		}
+		stop, allowed := check.mayStop(id)
+		if allowed {
+			found[id] = stop
+		}
+		all = all && allowed
+	}
+	return found, all
+}
+
+// allowAll records a round's stops if it has new ones, and each has a cause.
+func (s *stopSearch) allowAll(r *Round, row *servedRow) bool {
+	found, all := s.causes(r, row)
+	if all {
+		maps.Copy(s.allowed, found)
+	}
+	return all && len(found) > 0
+}
+
+// allowOwnCauses records the stops for limits and prices, which happen even if no job starts.
+func (s *stopSearch) allowOwnCauses(steered bool) {
+	trial := s.proposed
+	if len(trial.startingJobs()) > 0 {
+		trial = s.try(stopTerms{exclusive: true}, anyJob)
+	}
+	var row *servedRow
+	if steered {
+		row = &servedRow{}
+	}
+	found, _ := s.causes(trial, row)
+	maps.Copy(s.allowed, found)
+}
+
+// allowForRow records the stops that a quota, a floor or a target needs.
+func (s *stopSearch) allowForRow(row *servedRow, pinned *Round) {
+	trial := s.proposed
+	if _, all := s.causes(trial, row); !all {
+		trial = s.try(stopTerms{}, func(e *jobEntry) bool { return !s.first.backsOff(e, row) })
+	}
+	if victims := trial.preempted(); len(victims) > 1 && len(trial.startingJobs()) > 0 {
+		trial = s.try(stopTerms{fewestStops: true}, func(e *jobEntry) bool { return slices.Contains(victims, e.id) })
+	}
+	s.allowAll(trial, trial.rowServed(pinned))
+}
+
+// serveRanks lets the waiting jobs of one rank stop lower ones. The next round serves the next rank.
+func (s *stopSearch) serveRanks(pinned *Round) *Round {
+	b := s.first
+	for _, rank := range s.ranksToTry(pinned) {
+		narrow := stopTerms{successors: map[workload.JobID]bool{}, exclusive: true, payback: rank.payback}
+		for _, id := range b.queue.asked {
+			own := b.waitingRank(b.entryOf(id), b.queue.owed[id])
+			narrow.successors[id] = own.compare(rank) >= 0 && own.payback >= rank.payback
+		}
+		trial := s.try(narrow, func(e *jobEntry) bool { return rank.outranks(b.runningRank(e)) })
+		starts := s.check(trial, nil).successors
+		if pinned.countStarts(starts) == len(starts) || !s.allowAll(trial, &servedRow{}) {
+			continue
+		}
+		if filled := s.try(stopTerms{successors: narrow.successors}, noJob); filled.placesJobsOf(trial) {
+			return filled
+		}
+		return trial // Lower jobs would take the freed devices, so they wait for the next round.
+	}
+	return pinned
+}
+
+// ranksToTry lists the ranks of the jobs that need a victim and outrank one. Those that the solver proposed go first.
+func (s *stopSearch) ranksToTry(pinned *Round) []stopRank {
+	b := s.first
+	running := map[stopRank]bool{}
+	for _, e := range b.activeJobs {
+		if e.runs {
+			running[b.runningRank(e)] = true
+		}
+	}
+	victims, proposed := slices.Collect(maps.Keys(running)), map[stopRank]bool{}
+	for _, id := range b.queue.asked {
+		if pinned.Places(id) || !b.decides(id) && !s.proposed.Places(id) {
+			continue
+		}
+		if rank := b.waitingRank(b.entryOf(id), b.queue.owed[id]); slices.ContainsFunc(victims, rank.outranks) {
+			proposed[rank] = proposed[rank] || s.proposed.Places(id)
+		}
+	}
+	ranks := slices.SortedFunc(maps.Keys(proposed), func(x, y stopRank) int {
+		return cmp.Or(compareBools(proposed[y], proposed[x]), y.compare(x), cmp.Compare(y.payback, x.payback))
+	})
+	return ranks[:min(len(ranks), maxRanksTried)]
+}
+
+// keeping returns the terms with some more running jobs protected.
+func (t terms) keeping(jobs []workload.JobID) terms {
+	kept := map[workload.JobID]bool{}
+	maps.Copy(kept, t.kept)
+	for _, id := range jobs {
+		kept[id] = true
+	}
+	t.kept = kept
+	return t
+}
+
+// preempted lists the running jobs that the round stops by choice.
+func (r *Round) preempted() (ids []workload.JobID) {
+	b := r.Board
+	for pos, id := range b.offering.jobs {
+		if len(r.Jobs[pos]) == 0 && b.offering.entries[pos].active {
+			ids = append(ids, id)
+		}
+	}
+	for _, x := range b.exchanges {
+		ids = append(ids, x.victims...)
+	}
+	return ids
+}

@@ -1,0 +1,193 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// maxBackoffDoublings bounds the back-off from targets at 32 horizons.
+const maxBackoffDoublings = 5
+
+// stop is the cause for which a running job may lose its devices, and the reason that people read.
+type stop struct {
+	cause state.StopCause
+	why   workload.Reason
+}
+
+// stopCheck examines the victims of one round.
+type stopCheck struct {
+	*Round
+	first      *Board // It has the guarantees and claims that no pass has changed.
+	successors []workload.JobID
+	keptDraw   []int64
+	dwells     bool // A miner may have its power only by its dwell, which yields to a pinned job.
+	// row is the row that the round misses by less than a plan without stops, or nil.
+	row *servedRow
+}
+
+// mayStop is the whole rule by which a round stops a running job. The solver only proposes victims.
+func (c *stopCheck) mayStop(id workload.JobID) (stop, bool) {
+	if why, exceeds := c.exceedsLimit(id); exceeds {
+		return stop{state.StopLimit, why}, true
+	}
+	e := c.first.entryOf(id)
+	switch {
+	case c.isOutranked(e):
+		taker := cmp.Or(cmp.Or(c.takersOf(*e.attempt)...), c.successors[0])
+		return stop{state.StopRank, preemptedBy(workload.FigForJob.Of(int64(taker)))}, true
+	case len(c.successors) == 0 && c.losesMoney(id):
+		return stop{state.StopPrice, preemptedBy(workload.FigBid.Of(e.claim.bid))}, true
+	case c.row != nil && c.row.cause != "" && !c.first.backsOff(e, c.row):
+		return c.row.stop, true
+	}
+	return stop{}, false
+}
+
+// preemptedBy returns the reason of a stop. Every cause has the code PREEMPTED, from which Slurm's job state follows.
+func preemptedBy(figures ...workload.Figure) workload.Reason {
+	return workload.Why(workload.CodePreempted, figures...)
+}
+
+// exceedsLimit reports whether a victim could not go on beside the jobs that stay, even if nothing started or mined.
+func (c *stopCheck) exceedsLimit(id workload.JobID) (workload.Reason, bool) {
+	b := c.Board
+	pos, offered := b.offering.jobAt[id]
+	if !offered { // An exchange has taken it.
+		return workload.Reason{}, false
+	}
+	segments := b.Problem.SegmentsOf(b.Problem.Jobs[pos].Current)
+	for _, s := range segments {
+		if class := &b.inventory.classes[s.Class]; class.key.noTrain {
+			return class.by, true
+		}
+	}
+	if why, zone := b.whyNoPower(b.View.Jobs.Ref(id), segments, c.keptDraw); why.Code == workload.CodeCap {
+		return preemptedBy(b.whyCapped(zone).Without(workload.FigLoweredSince, workload.FigUntil).Figures...), true
+	}
+	for i, row := range b.Problem.Rows {
+		if row.Kind == decide.RowTenant && row.Tenant == b.Problem.Jobs[pos].Tenant && c.keptDevicesWith(pos) > row.Limit {
+			return b.rows[i].whyPreempts(), true
+		}
+	}
+	return workload.Reason{}, false
+}
+
+// keptDevicesWith counts the devices of a victim, and of the running jobs that its tenant keeps.
+func (c *stopCheck) keptDevicesWith(victim int) (devices int64) {
+	entries := c.Board.offering.entries
+	for pos, e := range entries {
+		if e.tenant == entries[victim].tenant && (pos == victim || len(c.Jobs[pos]) > 0) {
+			devices += int64(e.width)
+		}
+	}
+	return devices
+}
+
+// isOutranked reports whether all starts of the round outrank a victim, and run for long enough to repay the stop.
+// A start on other devices counts too, as it may have taken those that the true successor could have had.
+func (c *stopCheck) isOutranked(victim *jobEntry) bool {
+	b, defence := c.first, c.first.runningRank(victim)
+	return len(c.successors) > 0 && !slices.ContainsFunc(c.successors, func(id workload.JobID) bool {
+		e := b.entryOf(id)
+		borrows := len(c.devicesOf(id)) > max(narrowest(e.job.Spec.Gang), c.Board.queue.maxWidths[id])
+		rank := b.waitingRank(e, b.queue.owed[id] && !borrows)
+		return !rank.outranks(defence) || rank.payback < c.Board.payback()
+	})
+}
+
+// losesMoney reports whether mining or rest nets more with a victim's devices, or with its power where that is scarce.
+func (c *stopCheck) losesMoney(id workload.JobID) bool {
+	b := c.Board
+	pos, offered := b.offering.jobAt[id]
+	if !offered {
+		return false
+	}
+	job := b.Problem.Jobs[pos]
+	if int64(b.gainOf(job.Current))+workload.MulDiv(job.KillMicro, 60, b.horizonMinutes(), workload.Down) < 0 {
+		return true
+	}
+	if c.row != nil {
+		return false
+	}
+	if b.pricesPower(b.inventory.classes[b.Problem.Offers[job.Current].Class].site) {
+		return true
+	}
+	return !c.dwells && !b.outbidsMiners(job.Current, map[int64]int64{})
+}
+
+// backsOff reports whether a job has resumed too recently to stop for a target or floor that it knew.
+func (b *Board) backsOff(e *jobEntry, row *servedRow) bool {
+	v, a, earlier := b.View, e.attempt, e.job.Attempts[:len(e.job.Attempts)-1]
+	if row.cause != state.StopTarget || b.terms.later || len(earlier) == 0 || !earlier[len(earlier)-1].Preempted {
+		return false
+	}
+	if !v.Has(state.FeaturePolicyIndex) || v.PolicyIndex > uint64(a.Epoch) || b.written != v.Policy {
+		return false
+	}
+	stops := 0
+	for i := range earlier {
+		if earlier[i].StopCause() == state.StopTarget {
+			stops++
+		}
+	}
+	site := v.Devices.Ref(a.Devices[0]).Site
+	until := a.Created.Add(b.Cluster.Horizon << min(max(stops-1, 0), maxBackoffDoublings))
+	return b.Now < until && slices.Equal(Floors(b.Policy.Set, site, a.Created), Floors(b.Policy.Set, site, b.Now))
+}
+
+// servedRow is a quota, floor or target that stops bring closer. Its cause is empty if that is not worth a stop.
+type servedRow struct{ stop }
+
+// rowServed returns the strongest row that the round misses by less than one in which its victims stay, or nil.
+func (r *Round) rowServed(stay *Round) (served *servedRow) {
+	b := stay.Board
+	byTier := func(x, y decide.TargetReport) int { return b.Problem.Rows[x.Row].Tier - b.Problem.Rows[y.Row].Tier }
+	for _, t := range slices.SortedStableFunc(slices.Values(stay.Result.Targets), byTier) {
+		n, twin := b.rows[t.Row], r.Board.twinOf(b.rows[t.Row])
+		at := slices.IndexFunc(r.Result.Targets, func(own decide.TargetReport) bool { return own.Row == twin })
+		if at < 0 || !steers(b.Problem.Rows[t.Row]) {
+			continue
+		}
+		short := r.shortBeside(r.Result.Targets[at], stay)
+		gain := stay.shortBeside(t, r) - short
+		switch {
+		case gain <= 0:
+		case b.isPace(n), n.kind == config.KindCalendar && gain <= r.floorDeadband(stay, short == 0):
+			served = &servedRow{}
+		case n.kind == config.KindSite, n.pacesJobs():
+			return &servedRow{stop{state.StopLimit, n.whyPreempts()}}
+		default:
+			return &servedRow{stop{state.StopTarget, n.whyPreempts()}}
+		}
+	}
+	return served
+}
+
+// steers reports whether a row may ask for a stop that money would not.
+func steers(row decide.Row) bool {
+	return row.Kind != decide.RowTenant && row.Kind != decide.RowPreempt
+}
+
+// floorDeadband returns the millionths of a watt that a floor must gain by the stops which another round spares.
+// Less would follow each meter reading.
+func (r *Round) floorDeadband(stay *Round, met bool) int64 {
+	var watts int64
+	for _, id := range r.preempted() {
+		for _, i := range stay.devicesOf(id) {
+			watts += stay.watts(i)
+		}
+	}
+	if met {
+		return watts * int64(drawDeadband)
+	}
+	return watts * int64(workload.One/2)
+}
+
+func (n rowName) whyPreempts() workload.Reason {
+	return preemptedBy(workload.FigRule.Of(config.Key{Kind: n.kind, Name: n.name}.String()))
+}

@@ -1,0 +1,86 @@
+package faultsim
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/testenv"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// quietHall has two nodes of four GPUs, a flat price and no rule that binds.
+func quietHall(t *testing.T, seed uint64) scenario {
+	s := newScenario(t, seed)
+	s.leaping, s.calm, s.only, s.o.Quiet = true, true, []string{"prices", "ramps"}, true
+	north := s.north("cap: 1MW")
+	s.addNode("n1", north, "", g1.simulated().times(4)...)
+	s.addNode("n2", north, "", g1.simulated().times(4)...)
+	s.start()
+	s.leap(s.wall().Add(time.Minute))
+	return s
+}
+
+// submitSaver submits a job that runs to its time limit, and whose stop costs next to nothing.
+func (s scenario) submitSaver(gpus int, bid workload.Rate, limit time.Duration) workload.JobID {
+	spec, id := trainingJob(gpus, bid), s.state.NextJob
+	spec.Name, spec.Limits.Time, spec.Checkpoint.Every = endlessPrefix+"job", limit, time.Minute
+	s.do(state.Command{Submit: &state.JobSubmitted{Spec: spec}})
+	return id
+}
+
+func (s scenario) leapFor(d time.Duration) {
+	for end := s.wall().Add(d); s.wall() < end && s.failed == nil; {
+		s.leap(s.wall().Add(dayStep))
+	}
+	s.check()
+}
+
+// Only a higher bid may stop a job, also once the whole queue has its turn.
+func TestTwoQuietDaysWithAFullQueue(t *testing.T) {
+	for seed := range uint64(testenv.Size(2, 20)) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			s := quietHall(t, seed)
+			bids := []workload.Rate{1e6, 2e6, 3e6}[:1+2*(seed%2)]
+			for range 40 {
+				s.submitSaver(oneOf(s.world, 1, 1, 2, 3, 4), pick(s.world, bids), oneOf(s.world, time.Hour, 5*time.Hour, 30*time.Hour))
+			}
+			s.leapFor(48 * time.Hour)
+			phases := map[workload.Phase]int{}
+			for _, j := range s.state.Jobs.Refs() {
+				phases[j.Phase]++
+			}
+			if phases[workload.Queued] == 0 || phases[workload.Active] == 0 || len(s.state.Finished) == 0 {
+				t.Errorf("got the jobs %v, want some that wait, run and have ended", phases)
+			}
+		})
+	}
+}
+
+func TestShortJobsGoFirstUntilALongOneHasItsTurn(t *testing.T) {
+	s := quietHall(t, 1)
+	long := s.submitSaver(8, 1e6, 100*time.Hour)
+	for range 20 {
+		s.submitSaver(8, 1e6, 2*time.Hour)
+	}
+	s.leapFor(28 * time.Hour)
+	j := s.state.Jobs.Ref(long)
+	if got := j.Started.Sub(j.Submitted); got < 24*time.Hour || got > 27*time.Hour {
+		t.Errorf("got a wait of %s, want a day and at most one short job", got)
+	}
+}
+
+func TestOnlyAUsedUpAllowanceStopsAJob(t *testing.T) {
+	s := quietHall(t, 1)
+	s.o.Quiet, s.only = false, nil
+	s.declare("{kind: Target, name: half, use: training, measure: devices, max: 50%%, per: day}")
+	s.leapFor(time.Hour)
+	id := s.submitSaver(6, 1e6, 0)
+	s.leapFor(48 * time.Hour)
+	a := s.state.Jobs.Ref(id).Attempts[0]
+	end := a.Ended.Time().In(s.state.Policy.Zone())
+	if a.StopCause() != state.StopLimit || end.Hour() < 15 || end.Hour() > 16 {
+		t.Errorf("got a stop for %q at %s, want one for the limit of 96 GPU-hours at about 16:00", a.StopCause(), end)
+	}
+}
