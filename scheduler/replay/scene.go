@@ -36,7 +36,7 @@ type Scene struct {
 	// Alone says that nothing comes before From or after Until: quotas and charges shrink to the scene.
 	Alone bool
 	Turns bool // keep the turns
-	// StopsLoseWork makes a stopped job repeat, without pay, what it did since checkpoint.every was last due.
+	// StopsLoseWork makes a stopped job save, restart and repeat its work since checkpoint.every was last due, all without pay.
 	StopsLoseWork bool
 	Traced        bool // The outcome gets a Trace.
 

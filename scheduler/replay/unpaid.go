@@ -3,6 +3,7 @@ package replay
 import (
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -18,15 +19,15 @@ func (p *play) refund(at workload.Instant, amount workload.Money) {
 	}
 }
 
-// loseWork returns the milliseconds that a stopped job has run since its last checkpoint. It refunds them, and adds
-// them to the job's time limit. v is the view before the stop.
+// loseWork returns the milliseconds that a stop costs a job: its run since the last checkpoint, its save and its restart.
+// It refunds them, and adds them to the job's time limit. v is the view before the stop.
 func (p *play) loseWork(v *state.View, id workload.JobID, ran int64) (lost int64) {
 	j := p.s.Jobs.At(id)
 	every := j.Spec.Checkpoint.Every.Milliseconds()
 	if !p.StopsLoseWork || every == 0 {
 		return 0
 	}
-	lost = ran % every
+	lost = ran%every + planner.StopMillis(v.Jobs.Ref(id))
 	a, _ := v.Jobs.Ref(id).Current()
 	for _, device := range a.Devices {
 		p.refund(p.now, v.Devices.Ref(device).Work.Rate.Over(lost, workload.Down))

@@ -124,7 +124,8 @@ func (r simReport) sourceTable() table {
 }
 
 func (r simReport) jobTable() table {
-	t := table{Title: "Jobs and their waits", Head: []string{"JOBS", "DONE", "UNFINISHED", "OF THEM QUEUED", "MEAN WAIT", "MEDIAN", "95 %", "LONGEST"}}
+	t := table{Title: "Jobs and their waits", Head: []string{"JOBS", "DONE", "UNFINISHED", "OF THEM QUEUED", "MEAN WAIT", "MEDIAN", "95 %", "LONGEST",
+		"STOPS", "NET " + r.Currency}}
 	wait := func(ms int64) string {
 		if ms < 1000 {
 			return "0 s"
@@ -134,7 +135,7 @@ func (r simReport) jobTable() table {
 	for _, s := range []replay.Strategy{withService, peakSplit, replay.Sluice, replay.WithoutSluice, replay.FixedSplit} {
 		if o, shown := r.strategyResult(s); shown {
 			t.Rows = append(t.Rows, []string{strategyNames[s], fmt.Sprint(o.Jobs.Done), fmt.Sprint(o.Jobs.Running + o.Jobs.Queued), fmt.Sprint(o.Jobs.Queued),
-				wait(o.Waits.Mean), wait(o.Waits.Median), wait(o.Waits.P95), wait(o.Waits.Max)})
+				wait(o.Waits.Mean), wait(o.Waits.Median), wait(o.Waits.P95), wait(o.Waits.Max), fmt.Sprint(o.Preemptions), display.Cents(o.Net)})
 		}
 	}
 	return t

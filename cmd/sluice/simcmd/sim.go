@@ -20,7 +20,7 @@ It needs the column model. It may have quantity, power, hashrate, "revenue per d
 "price per GPU-hour", "GPUs per node", price, life, kind, node, site, hall and rack. Units stand
 in the header or in the cells.
 
---jobs is the output of sacct -a -X -P -o JobID,Account,Submit,Start,Elapsed,AllocTRES, or a
+--jobs is the output of sacct -a -X -P -o JobID,Account,Submit,Start,Elapsed,Timelimit,AllocTRES, or a
 table with submit_s, duration_s and gpus, and where needed gpu_type, bid, deadline_s and tenant.
 
 --service adds a replay with a Service, and states what it would add. --demand is its load over

@@ -18,7 +18,7 @@ import (
 const maxSeconds = 4_000_000_000
 
 // sacctCommand prints what a replay needs of Slurm's accounting.
-const sacctCommand = "sacct -a -X -P -S 2025-01-01 -o JobID,Account,Submit,Start,Elapsed,AllocTRES"
+const sacctCommand = "sacct -a -X -P -S 2025-01-01 -o JobID,Account,Submit,Start,Elapsed,Timelimit,AllocTRES"
 
 var (
 	// secondsNames count seconds, where submitNames give dates.
@@ -26,6 +26,7 @@ var (
 	submitNames   = slices.Concat(secondsNames, names{"submit", "submitted", "submit time", "submitted at", "submission time", "arrival", "eligible"})
 	startNames    = names{"scheduled time", "start", "started", "start time"}
 	durationNames = names{"duration", "elapsed raw", "elapsed", "run time", "wall time"}
+	limitNames    = names{"limit", "timelimit raw", "timelimit", "time limit"}
 	gangNames     = names{"gpus", "num gpu", "num gpus", "gpu count", "ngpus", "gpu"}
 	resourceNames = names{"alloc tres", "alloc gres", "req tres", "req gres"}
 )
@@ -42,15 +43,15 @@ type jobList struct {
 	fx          exchange
 	dates, zone string
 	// These are the columns. An index of -1 means that the list has none.
-	id, submit, start, end, duration, gpus, resources, bid, deadline, tenant, account, model int
+	id, submit, start, end, duration, limit, gpus, resources, bid, deadline, tenant, account, model int
 }
 
-// traceOf reads the jobs. The time limit is left to the caller, who knows the devices.
+// traceOf reads the jobs. A missing time limit is left to the caller, who knows the devices.
 func traceOf(t *list, fx exchange, dates, zone string) (trace, error) {
 	l := &jobList{list: t, fx: fx, dates: dates, zone: zone, start: -1, end: -1, resources: -1}
 	l.id, l.submit, l.duration, l.gpus = t.column(names{"job id", "job id raw"}), t.column(submitNames), t.column(durationNames), t.column(gangNames)
 	l.bid, l.deadline, l.tenant, l.account = t.column(names{"bid", "bid gpu h"}), t.column(names{"deadline"}), t.column(names{"tenant"}), t.column(names{"account"})
-	l.model = t.column(jobModelNames)
+	l.model, l.limit = t.column(jobModelNames), t.column(limitNames)
 	if l.duration < 0 || l.submit < 0 {
 		l.start = t.column(startNames)
 	}
@@ -159,9 +160,28 @@ func (l *jobList) job(row int, times map[int][]workload.Instant) (j replay.Job, 
 		}
 		j.Spec.Value.Bid = workload.Rate(bid)
 	}
+	if j.Spec.Limits.Time, err = l.timeLimit(row); err != nil {
+		return j, err
+	}
 	width, err := l.width(row)
 	j.Spec.Gang.GPUs, j.Spec.Gang.Models = int(width), l.types(row)
 	return j, err
+}
+
+// unlimited marks a job for which a trace with time limits has none.
+const unlimited time.Duration = -1
+
+// timeLimit returns 0 if the trace has no such column.
+func (l *jobList) timeLimit(row int) (time.Duration, error) {
+	if l.limit < 0 {
+		return 0, nil
+	}
+	switch strings.ToLower(l.text(row, l.limit)) {
+	case "", "unlimited", "infinite", "partition_limit", "invalid":
+		return unlimited, nil
+	}
+	limit, err := l.span(row, l.limit)
+	return cmp.Or(limit, unlimited), err
 }
 
 // gpuResource matches gres/gpu=2 and gres/gpu:a100=2, and gpu:2 of older releases of Slurm.
@@ -263,6 +283,9 @@ func (l *jobList) span(row, column int) (time.Duration, error) {
 	}
 	if unit == "" && slices.ContainsFunc(names{"elapsed raw", "creation time", "scheduled time", "deletion time"}, l.headings[column].matches) {
 		unit = "s"
+	}
+	if unit == "" && l.headings[column].matches("timelimit raw") {
+		unit = "m"
 	}
 	seconds := map[string]int64{"s": 1, "m": 60, "h": 3600}[unit]
 	micro, err := workload.ParseMicro(number)

@@ -3,6 +3,7 @@ package scenario
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/replay"
@@ -83,6 +84,7 @@ func (l *loader) traceJobs(from, until workload.Instant) ([]replay.Job, error) {
 	for i := range jobs {
 		j := &jobs[i]
 		j.Spec.Checkpoint.Every = every
+		asked, work := j.Spec.Limits.Time, j.Work
 		modelBid := l.bindToModels(j, fleet)
 		j.Spec.Value.Bid = cmp.Or(j.Spec.Value.Bid, modelBid)
 		if j.Spec.Value.Bid == 0 && (l.Bid != "" || (config.Rules{Set: l.policy}).Bid(j.Spec.Default()) == 0) {
@@ -91,13 +93,24 @@ func (l *loader) traceJobs(from, until workload.Instant) ([]replay.Job, error) {
 		if j.Spec.Value.Deadline == 0 && l.Slack > 0 {
 			j.Spec.Value.Deadline = j.At.Add(j.Spec.Limits.Time + l.Slack)
 		}
+		j.Spec.Limits.Time = scaleLimit(asked, work, j.Spec.Limits.Time)
 	}
 	if types := fleet.unmatched(); len(types) > 0 && len(fleet.names) > 0 {
 		l.note("%s names GPUs that the fleet lacks, so those jobs run on any model: %s", l.Jobs, display.FirstFew(types))
 	}
-	l.note("jobs save every %s, and a stopped job repeats the rest without pay (--checkpoint-every)", workload.FormatSpan(every))
+	l.note("jobs save every %s, and a stopped job saves, restarts and repeats the rest without pay (--checkpoint-every)", workload.FormatSpan(every))
 	if bids {
 		l.note("jobs without a bid pay %s %s/GPU-h (--bid)", workload.Decimal(int64(bid), 2), l.currency)
 	}
 	return jobs, nil
+}
+
+// scaleLimit returns the time limit of a job that took work in the trace, and needs so long on the fleet's slowest GPU.
+// It never cuts a job short, as Slurm lets one run a little over.
+func scaleLimit(asked, work, needs time.Duration) time.Duration {
+	if asked == unlimited {
+		return 0
+	}
+	millis := workload.MulDiv(needs.Milliseconds(), int64(max(asked, work)), int64(work), workload.Up)
+	return time.Duration(min(millis, maxSeconds*1000)) * time.Millisecond
 }
