@@ -4201,7 +4201,7 @@ type SubmitJobRequest struct {
 	// that submits its successor while it saves is not queued again.
 	FromJob       string `protobuf:"bytes,33,opt,name=from_job,json=fromJob,proto3" json:"from_job,omitempty"`
 	FromAttempt   int32  `protobuf:"varint,34,opt,name=from_attempt,json=fromAttempt,proto3" json:"from_attempt,omitempty"` // of from_job
-	Expected      bool   `protobuf:"varint,35,opt,name=expected,proto3" json:"expected,omitempty"`                          // of a dry run: tell when the job would start, see Job.expected_start_ms
+	Expected      bool   `protobuf:"varint,35,opt,name=expected,proto3" json:"expected,omitempty"`                          // of a dry run: tell when the job would start, see Job.expected_start_ms; else warn of the jobs that it stops
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5674,6 +5674,7 @@ type StartTrial struct {
 	Code                   string                 `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"`                                                                          // of the reason why the job still waits
 	AdvisedBidMicroPerHour int64                  `protobuf:"varint,4,opt,name=advised_bid_micro_per_hour,json=advisedBidMicroPerHour,proto3" json:"advised_bid_micro_per_hour,omitempty"` // would start the waiting job; 0 = none is known
 	BidUnknown             bool                   `protobuf:"varint,5,opt,name=bid_unknown,json=bidUnknown,proto3" json:"bid_unknown,omitempty"`                                           // bids were not tried, or not all: the advised bid is an estimate, or 0
+	Stops                  []string               `protobuf:"bytes,6,rep,name=stops,proto3" json:"stops,omitempty"`                                                                        // the running jobs that the start stops, as far as the caller may see them
 	unknownFields          protoimpl.UnknownFields
 	sizeCache              protoimpl.SizeCache
 }
@@ -5741,6 +5742,13 @@ func (x *StartTrial) GetBidUnknown() bool {
 		return x.BidUnknown
 	}
 	return false
+}
+
+func (x *StartTrial) GetStops() []string {
+	if x != nil {
+		return x.Stops
+	}
+	return nil
 }
 
 // ImagePull is a job's image on its way to one of its nodes, whose devices mine on
@@ -5991,6 +5999,7 @@ type Attempt struct {
 	Usage         *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                 // null where nobody told
 	SuspendedMs   int64                  `protobuf:"varint,33,opt,name=suspended_ms,json=suspendedMs,proto3" json:"suspended_ms,omitempty"` // how long it was suspended in all, real clock
 	FilesLost     string                 `protobuf:"bytes,130,opt,name=files_lost,json=filesLost,proto3" json:"files_lost,omitempty"`       // why it began without the files of the attempt before; empty if it has them
+	StopCause     string                 `protobuf:"bytes,150,opt,name=stop_cause,json=stopCause,proto3" json:"stop_cause,omitempty"`       // of a preemption: limit, rank, price, target or order
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6112,6 +6121,13 @@ func (x *Attempt) GetSuspendedMs() int64 {
 func (x *Attempt) GetFilesLost() string {
 	if x != nil {
 		return x.FilesLost
+	}
+	return ""
+}
+
+func (x *Attempt) GetStopCause() string {
+	if x != nil {
+		return x.StopCause
 	}
 	return ""
 }
@@ -12770,7 +12786,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\fsweep_phases\x18\x98\x01 \x03(\v2\x1f.sluice.v1.Job.SweepPhasesEntryR\vsweepPhases\x1a>\n" +
 	"\x10SweepPhasesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xaf\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xc5\x01\n" +
 	"\n" +
 	"StartTrial\x12\x16\n" +
 	"\x06starts\x18\x01 \x01(\bR\x06starts\x12\x18\n" +
@@ -12778,7 +12794,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04code\x18\x03 \x01(\tR\x04code\x12:\n" +
 	"\x1aadvised_bid_micro_per_hour\x18\x04 \x01(\x03R\x16advisedBidMicroPerHour\x12\x1f\n" +
 	"\vbid_unknown\x18\x05 \x01(\bR\n" +
-	"bidUnknown\"]\n" +
+	"bidUnknown\x12\x14\n" +
+	"\x05stops\x18\x06 \x03(\tR\x05stops\"]\n" +
 	"\tImagePull\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x03R\x04done\x12\x14\n" +
@@ -12797,7 +12814,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\bLostWork\x12\x1b\n" +
 	"\tdevice_ms\x18\x01 \x01(\x03R\bdeviceMs\x12\x14\n" +
 	"\x05micro\x18\x02 \x01(\x03R\x05micro\x12\x1a\n" +
-	"\battempts\x18\x03 \x01(\x05R\battempts\"\xbd\x03\n" +
+	"\battempts\x18\x03 \x01(\x05R\battempts\"\xdd\x03\n" +
 	"\aAttempt\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
 	"\x05phase\x18\x02 \x01(\tR\x05phase\x12\x18\n" +
@@ -12816,7 +12833,9 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05usage\x18( \x01(\v2\x10.sluice.v1.UsageR\x05usage\x12!\n" +
 	"\fsuspended_ms\x18! \x01(\x03R\vsuspendedMs\x12\x1e\n" +
 	"\n" +
-	"files_lost\x18\x82\x01 \x01(\tR\tfilesLost\"\xb1\x01\n" +
+	"files_lost\x18\x82\x01 \x01(\tR\tfilesLost\x12\x1e\n" +
+	"\n" +
+	"stop_cause\x18\x96\x01 \x01(\tR\tstopCause\"\xb1\x01\n" +
 	"\x05Spent\x12\x1b\n" +
 	"\tdevice_ms\x18\x01 \x01(\x03R\bdeviceMs\x12\x0e\n" +
 	"\x02wh\x18\x02 \x01(\x03R\x02wh\x12!\n" +

@@ -133,7 +133,7 @@ func outline(v *state.View, j state.Job, open func(workload.Reason) workload.Rea
 	}
 	for _, a := range j.Attempts {
 		at := &sluicev1.Attempt{Number: int32(a.Number), Phase: string(a.Phase), CreatedMs: int64(a.Created), StartedMs: int64(a.Started), EndedMs: int64(a.Ended),
-			ExitCode: int32(a.Code), Reason: reason(open(a.Reason), currency)}
+			ExitCode: int32(a.Code), Reason: reason(open(a.Reason), currency), StopCause: string(a.StopCause())}
 		if a.Phase == workload.Preempted && a.Code == 0 {
 			at.ExitCode = int32(a.Outcome.Code)
 		}
@@ -210,6 +210,9 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 			return m, o.forecastNewJob(ctx, v, spec, admitted.Waived, m)
 		}
 		return m, nil
+	}
+	if req.GetExpected() {
+		warned = append(warned, o.warnOfStops(ctx, v, spec, max(len(indices), 1), admitted.Waived)...)
 	}
 	submit := &state.JobSubmitted{Spec: downgradeSpec(v, spec), YAML: change.Text, From: submitter(ctx, v, req), Reserved: reserved,
 		Waived: admitted.Waived, MaxWaiting: admitted.MaxWaiting, MaxDocuments: admitted.MaxDocuments, Continues: continues}

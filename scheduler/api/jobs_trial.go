@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/decision/explain"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -14,14 +15,20 @@ import (
 const trialTimeout = 3 * time.Second
 
 // startTrial says whether an updated job starts. It returns nil if the server is too busy, as the update has succeeded.
-func (o *operator) startTrial(ctx context.Context, id workload.JobID) *sluicev1.StartTrial {
+func (o *operator) startTrial(ctx context.Context, before *state.View, id workload.JobID) *sluicev1.StartTrial {
 	v := o.core.View()
 	j, currency := v.Jobs.At(id), v.Policy.Cluster().Currency
 	now, wall := o.clock(v)
-	starts := &sluicev1.StartTrial{Starts: true, Verdict: "It starts now."}
+	starts := func(victims []workload.JobID) *sluicev1.StartTrial {
+		visible, text := describeStops(rights(ctx, v), v, victims)
+		if text != "" {
+			text = " It stops " + text + "."
+		}
+		return &sluicev1.StartTrial{Starts: true, Verdict: "It starts now." + text, Stops: visible}
+	}
 	switch {
 	case j.Phase == workload.Active:
-		return starts
+		return starts(stoppedFor(before, v, id))
 	case j.Phase != workload.Queued || j.NotBefore > wall:
 		why := reasonAt(j, wall)
 		verdict := "It does not start now. " + jobVerdict(j, why.Sentence(currency), now, wall)
@@ -34,7 +41,7 @@ func (o *operator) startTrial(ctx context.Context, id workload.JobID) *sluicev1.
 		return nil
 	}
 	if trial.Starts {
-		return starts
+		return starts(trial.Stops)
 	}
 	x := trial.Wait
 	why := x.Reasons[0].Without(workload.FigWouldStartAt)

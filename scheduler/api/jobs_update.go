@@ -35,6 +35,9 @@ func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest
 		return nil, workload.Errorf(workload.Invalid, "%s: %s", ps[0].Path, ps[0].Text)
 	}
 	admitted, v, err := o.admit(ctx, admission.Change{Job: &j, Spec: spec, NamesPriority: req.Priority != nil})
+	if err == nil {
+		err = o.checkExtension(ctx, v, j, spec)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +53,7 @@ func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest
 	}
 	m := o.after(ctx, j.ID)
 	if (req.BidMicroPerHour != nil || req.Gpus != nil) && !req.GetSkipTrial() && j.Phase != workload.Active && !m.GetWithheld() {
-		m.Trial = o.startTrial(ctx, j.ID)
+		m.Trial = o.startTrial(ctx, v, j.ID)
 	}
 	return m, nil
 }

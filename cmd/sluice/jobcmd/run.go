@@ -151,7 +151,7 @@ func runFolderAsJob(ctx context.Context, a *command.App, argv []string, o runOpt
 		_, err := io.WriteString(a.Out, document)
 		return err
 	}
-	job, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.Env, &sluicev1.SubmitJobRequest{Document: document, File: runDocumentName}))
+	job, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.Env, &sluicev1.SubmitJobRequest{Document: document, File: runDocumentName, Expected: true}))
 	if err != nil {
 		return attributeErrorToFlag(err)
 	}

@@ -78,7 +78,7 @@ func submitFile(ctx context.Context, a *command.App, file string, args []string,
 		return err
 	}
 	resp, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.Env, &sluicev1.SubmitJobRequest{
-		Document: string(data), File: file, DryRun: o.dryRun,
+		Document: string(data), File: file, DryRun: o.dryRun, Expected: !o.dryRun,
 	}))
 	if err != nil {
 		return err

@@ -145,3 +145,21 @@ func (p baseState) trySubmit(ctx context.Context, spec workload.Spec, waived ...
 	}
 	return trial, nil
 }
+
+// TryStops returns the running jobs that the submission of so many like jobs would stop at once.
+func (w *Service) TryStops(ctx context.Context, v *state.View, spec workload.Spec, jobs int, waived ...string) ([]workload.JobID, error) {
+	at := w.captureBaseState(v)
+	if len(spec.After) > 0 || spec.NotBefore > at.wall || !planner.MayPreempt(v, spec, at.now, at.wall, waived...) {
+		return nil, nil
+	}
+	release, err := w.Acquire(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	if spec.Group != nil && spec.Group.Parallel > 0 {
+		jobs = min(jobs, spec.Group.Parallel)
+	}
+	spec.Group = nil
+	return at.lastRound().TrySubmitMany(v, spec, jobs, at.now, at.wall, waived...).Settle().Stops, nil
+}

@@ -11,6 +11,7 @@ import (
 // UpdateTrial is what follows the update of a queued job.
 type UpdateTrial struct {
 	Starts bool
+	Stops  []workload.JobID // These running jobs give way.
 	// Wait explains a job that does not start. It has at least one reason.
 	Wait explain.JobExplanation
 }
@@ -25,7 +26,7 @@ func (w *Service) TryUpdated(ctx context.Context, v *state.View, id workload.Job
 	at := w.captureBaseState(v)
 	out := at.lastRound().TryQueued(v, id, at.now, at.wall).Settle()
 	if len(out.Devices) > 0 {
-		return UpdateTrial{Starts: true}, nil
+		return UpdateTrial{Starts: true, Stops: out.Stops}, nil
 	}
 	x := explain.Job(out.Round, id)
 	if len(x.Reasons) == 0 {

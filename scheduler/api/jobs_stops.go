@@ -1,0 +1,74 @@
+package api
+
+import (
+	"context"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// maxNamedStops bounds the jobs that one sentence names.
+const maxNamedStops = 20
+
+// describeStops returns those of some victims that the caller may see, and words that also count the others.
+func describeStops(r identity.Rights, v *state.View, victims []workload.JobID) (visible []string, text string) {
+	for _, id := range victims {
+		if r.Can(identity.See, subject(v.Jobs.At(id))) {
+			visible = append(visible, id.String())
+		}
+	}
+	var parts []string
+	for _, id := range visible[:min(len(visible), maxNamedStops)] {
+		parts = append(parts, "job "+id)
+	}
+	if rest := len(victims) - len(parts); rest > 0 {
+		parts = append(parts, display.Count(int64(rest), "other job"))
+	}
+	return visible, strings.Join(parts, ", ")
+}
+
+// warnOfStops names the running jobs that so many new jobs will stop. A busy server leaves the warning out.
+func (o *operator) warnOfStops(ctx context.Context, v *state.View, spec workload.Spec, jobs int, waived []string) []string {
+	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
+	defer cancel()
+	victims, err := o.core.WhatIf.TryStops(ctx, v, spec, jobs, waived...)
+	if err != nil || len(victims) == 0 {
+		return nil
+	}
+	_, text := describeStops(rights(ctx, v), v, victims)
+	return []string{"its start stops " + text}
+}
+
+// stoppedFor lists the jobs that have given way to a job between two views.
+func stoppedFor(before, after *state.View, id workload.JobID) (victims []workload.JobID) {
+	for _, other := range before.JobIDs() {
+		if before.Jobs.Ref(other).Phase != workload.Active {
+			continue
+		}
+		ran, _ := before.Jobs.Ref(other).Current()
+		for _, a := range after.Jobs.At(other).Attempts {
+			if taker, _ := a.Reason.Value(workload.FigForJob); a.Number == ran.Number && workload.JobID(taker) == id {
+				victims = append(victims, other)
+			}
+		}
+	}
+	return victims
+}
+
+// checkExtension refuses a time limit with which a running job would not have started yet.
+func (o *operator) checkExtension(ctx context.Context, v *state.View, j state.Job, spec workload.Spec) error {
+	_, wall := o.clock(v)
+	r := rights(ctx, v)
+	waiting := planner.Overtaken(v, j.ID, spec.Limits.Time, wall)
+	if waiting == 0 || r.ActsAsOperator(subject(j)) {
+		return nil
+	}
+	_, name := describeStops(r, v, []workload.JobID{waiting})
+	const text = "job %d started before %s, which still waits and would have gone first with that limit"
+	return workload.FieldErrorf(workload.Conflict, "limits.time", text, j.ID, name).
+		Hint("try again once that job runs, or ask an operator; or save with sluice job requeue --hold %d, then update and release it", j.ID)
+}
