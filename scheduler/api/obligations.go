@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/scheduler/report/targets"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -90,7 +91,7 @@ func obligationsOf(policy *config.Set, d config.Document, from, until workload.I
 		}
 		add(scopedSite(x.Scope), workload.Window{From: x.From, Until: x.Until}, order.What, order.CapW, text+narrowed(x.Scope), x.Reason)
 	case d.Target != nil:
-		zone := planner.TargetZone(policy, d.Target)
+		zone := targetspec.Zone(policy, d.Target)
 		var open *sluicev1.Obligation
 		var next workload.Instant
 		for at := from; at < until; at = max(next, at+1) { // its bounds change at midnight

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/conflict"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
@@ -69,7 +70,7 @@ func TestConflictsCountWhatAPlaceCanDraw(t *testing.T) {
 	} {
 		w := newWorld(t, c.documents...)
 		w.server("n1", 100, 100)
-		expect.Equal(t, name, len(Conflicts(w.s.View(), w.docs, []config.Key{{Kind: config.KindTarget, Name: "a"}}, w.at)), c.want)
+		expect.Equal(t, name, len(conflict.Find(w.s.View(), w.docs, []config.Key{{Kind: config.KindTarget, Name: "a"}}, w.at)), c.want)
 	}
 }
 

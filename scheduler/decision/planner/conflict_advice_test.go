@@ -3,6 +3,7 @@ package planner
 import (
 	"testing"
 
+	"github.com/sluice-project/sluice/scheduler/decision/conflict"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/test/expect"
 )
@@ -31,11 +32,11 @@ func TestAConflictSuggestsTheNearestBoundThatHolds(t *testing.T) {
 		w.node("n1", "north/h", "g1", 8)
 		w.node("s1", "south", "a1", 2)
 		var got []string
-		for _, conflict := range Conflicts(w.s.View(), w.docs, []config.Key{{Kind: config.KindTarget, Name: "t"}}, w.at) {
-			got = append(got, conflict.Next)
+		for _, found := range conflict.Find(w.s.View(), w.docs, []config.Key{{Kind: config.KindTarget, Name: "t"}}, w.at) {
+			got = append(got, found.Next)
 		}
 		expect.Equal(t, c.keys, got, []string{c.want + " would do"})
-		expect.Equal(t, "conflicts of another document", Conflicts(w.s.View(), w.docs, []config.Key{{Kind: config.KindSite, Name: "south"}}, w.at), nil)
+		expect.Equal(t, "conflicts of another document", conflict.Find(w.s.View(), w.docs, []config.Key{{Kind: config.KindSite, Name: "south"}}, w.at), nil)
 	}
 }
 
@@ -46,7 +47,7 @@ func TestAConflictAheadNamesItsFirstDayAndTheTargetThatYields(t *testing.T) {
 		"{kind: Target, name: b, "+scoped+"tier: 3, use: coin/RVN, min: 40%}",
 		"{kind: Target, name: c, "+scoped+"tier: 2, use: training, glide: [{date: 2026-02-01, min: 10%}, {date: 2026-03-01, min: 30%}]}")
 	keys := []config.Key{{Kind: config.KindTarget, Name: "a"}, {Kind: config.KindTarget, Name: "b"}, {Kind: config.KindTarget, Name: "c"}}
-	expect.Equal(t, "conflicts before any node joins", Conflicts(w.s.View(), w.docs, keys[:1], w.at), []Conflict{{
+	expect.Equal(t, "conflicts before any node joins", conflict.Find(w.s.View(), w.docs, keys[:1], w.at), []conflict.Conflict{{
 		Documents: keys, From: "2026-03-01", Settled: true,
 		Text: "Target/a (coin/KAS at least 40.00 % of devices in north), Target/b (coin/RVN at least 40.00 % of devices in north) and " +
 			"Target/c (training at least 30.00 % of devices in north) cannot all hold; Target/b yields",

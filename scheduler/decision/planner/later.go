@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/lookahead"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/legacy"
 )
@@ -41,7 +42,7 @@ func newLater(in *base, s *inventory, ps *paces, q *queue, v *values) *later {
 		return l
 	}
 	for d := range in.Policy.OfKind(config.KindTarget) {
-		if d.Target.BoundsAt(in.Now, TargetZone(in.Policy.Set, d.Target)).Min != nil {
+		if d.Target.BoundsAt(in.Now, targetspec.Zone(in.Policy.Set, d.Target)).Min != nil {
 			return l
 		}
 	}

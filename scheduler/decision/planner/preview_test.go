@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/conflict"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/verify"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/decision/preview"
@@ -190,7 +191,7 @@ func TestRulesForNobodyDoNotConflict(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, set := range [][]config.Document{docs, docs[1:]} {
-		if got := planner.Conflicts(state.New().View(), config.NewSet(set...), []config.Key{docs[0].Key(), docs[1].Key()}, planner.Start); len(got) > 0 {
+		if got := conflict.Find(state.New().View(), config.NewSet(set...), []config.Key{docs[0].Key(), docs[1].Key()}, planner.Start); len(got) > 0 {
 			t.Errorf("%+v", got)
 		}
 	}
@@ -247,7 +248,7 @@ func TestConflictsNameEachOther(t *testing.T) {
 					about = append(about, docs[i].Key())
 					set = set.With(config.Edit{Put: &docs[i]})
 				}
-				got := planner.Conflicts(w.State().View(), set, about, w.At())
+				got := conflict.Find(w.State().View(), set, about, w.At())
 				switch {
 				case tt.want == "" && len(got) > 0:
 					t.Errorf("finds a conflict: %+v", got)

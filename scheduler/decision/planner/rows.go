@@ -1,13 +1,12 @@
 package planner
 
 import (
-	"cmp"
 	"slices"
-	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -61,10 +60,6 @@ type rowName struct {
 // Step is an energy price from an instant on.
 type Step = ledger.Step
 
-// defaultTier is that of a target that names none; a coin's own ceiling yields
-// before it.
-const defaultTier = 3
-
 // Rows of one tier are summed, so those of another unit need one of their own:
 // of the same tier by document, devices come before power and power before
 // money.
@@ -81,16 +76,13 @@ const (
 // own ceilings, the limit on preemptions last.
 const (
 	quotaTier   = 2
-	cashTier    = defaultTier + 2
-	preemptTier = defaultTier + 3
+	cashTier    = targetspec.DefaultTier + 2
+	preemptTier = targetspec.DefaultTier + 3
 )
-
-// TierOf is the tier of a target, also of one that names none.
-func TierOf(t *config.Target) int { return cmp.Or(t.Tier, defaultTier) }
 
 func tierOf(tier, unit int) int {
 	if tier <= 0 {
-		tier = defaultTier
+		tier = targetspec.DefaultTier
 	}
 	return min(tier, decide.MaxCount/units-1)*units + unit
 }
@@ -99,10 +91,8 @@ func tierOf(tier, unit int) int {
 // or returns "". It is asked before a policy is stored, so that nothing is
 // accepted and then ignored.
 func Unsupported(d config.Document) string {
-	if t := d.Target; t != nil {
-		if t.Scope != nil && t.Scope.Tenant != "" {
-			return "scope.tenant of a target is not decided by this version; use: tenant/NAME bounds a tenant"
-		}
+	if d.Target != nil && !targetspec.Supported(d.Target) {
+		return "scope.tenant of a target is not decided by this version; use: tenant/NAME bounds a tenant"
 	}
 	if o := d.Override; o != nil && o.Scope != nil && o.Scope.Tenant != "" {
 		return "scope.tenant of an override names no device: devices belong to nobody; use sluice job hold for the tenant's jobs, or guarantee and borrow of Tenant/" +
@@ -118,7 +108,8 @@ func (rb *rowBuilder) build(coins []workload.CoinName, tenants []workload.Tenant
 	}
 	for d := range rb.Policy.OfKind(config.KindCoin) {
 		if limit := d.Coin.Risk.MaxShare; limit != nil && slices.Contains(rb.coins, workload.CoinName(d.Name)) {
-			rb.addTarget(d.Key(), &config.Target{Measure: config.MeasureRevenue, Use: ofCoin + d.Name, Max: &config.Bound{Value: int64(*limit)}, Tier: defaultTier + 1})
+			rb.addTarget(d.Key(), &config.Target{Measure: config.MeasureRevenue, Use: targetspec.CoinPrefix + d.Name,
+				Max: &config.Bound{Value: int64(*limit)}, Tier: targetspec.DefaultTier + 1})
 		}
 	}
 	for i, name := range rb.tenants {
@@ -179,20 +170,6 @@ func enlist[T comparable](list *[]T, name T) int {
 	}
 	*list = append(*list, name)
 	return len(*list) - 1
-}
-
-// TargetZone is the zone by which a target counts days: its site's or, where it
-// spans sites, that of the first by name.
-func TargetZone(set *config.Set, t *config.Target) *time.Location {
-	if t.Scope != nil && t.Scope.Site != "" {
-		if s := set.Site(t.Scope.Site); s != nil {
-			return s.Location()
-		}
-	}
-	for d := range set.OfKind(config.KindSite) {
-		return d.Site.Location()
-	}
-	return time.UTC
 }
 
 // scopeOf translates a target's scope into classes, where empty means all; ok is

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -20,7 +21,7 @@ func TestAnOverrideCannotBeScopedToATenant(t *testing.T) {
 func TestATargetCountsDaysInTheZoneOfItsSite(t *testing.T) {
 	w := newWorld(t, southSite)
 	for site, want := range map[workload.SiteName]string{"south": "UTC", "": "Europe/Berlin"} {
-		expect.Equal(t, string(site), TargetZone(w.docs, &config.Target{Scope: &config.Scope{Site: site}}).String(), want)
+		expect.Equal(t, string(site), targetspec.Zone(w.docs, &config.Target{Scope: &config.Scope{Site: site}}).String(), want)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -143,7 +144,7 @@ func (n rowName) agreesWith(o rowName) bool {
 		return false
 	}
 	forJobs := func(n rowName) bool {
-		return n.goal.Use == bySense(n.sense, allTrain, allMine)
+		return n.goal.Use == bySense(n.sense, targetspec.Training, targetspec.Mining)
 	}
 	return n.goal.Use == o.goal.Use && n.sense == o.sense || forJobs(n) && forJobs(o)
 }

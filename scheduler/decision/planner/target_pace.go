@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -42,7 +43,7 @@ func afterSkippedMidnight(start workload.Instant, zone *time.Location) workload.
 
 // periodOf returns the first day and the end of a target's present period.
 func (b *base) periodOf(t *config.Target) (first config.Date, until workload.Instant) {
-	zone := TargetZone(b.Policy.Set, t)
+	zone := targetspec.Zone(b.Policy.Set, t)
 	from, until := TargetPeriod(t.Per, b.Now, zone)
 	if last, ends := t.Until.Begins(zone); ends {
 		_, end := TargetPeriod("day", afterSkippedMidnight(last, zone), zone)
@@ -61,7 +62,7 @@ func (rb *rowBuilder) newPeriod(name string, g *goal) *period {
 		return nil
 	}
 	first, until := rb.periodOf(g.Target)
-	today := config.DateOf(rb.Now, TargetZone(rb.Policy.Set, g.Target))
+	today := config.DateOf(rb.Now, targetspec.Zone(rb.Policy.Set, g.Target))
 	p := &period{until: until, past: state.MeanOf(rb.View.Targets[name].Until(rb.Now).Between(first, today), g.terms())}
 	if g.moving {
 		g.total = workload.MulDiv(p.past.Total, 1, decide.PPM, workload.Up)
@@ -85,7 +86,7 @@ func (rb *rowBuilder) newPeriod(name string, g *goal) *period {
 
 // remainder returns the mean that the rest of the period must have, so that the whole period ends on a bound.
 func (rb *rowBuilder) remainder(g *goal, sense decide.Sense) int64 {
-	p, zone := g.period, TargetZone(rb.Policy.Set, g.Target)
+	p, zone := g.period, targetspec.Zone(rb.Policy.Set, g.Target)
 	rest := int64(p.until - rb.Now)
 	mean := workload.MulDiv(bySense(sense, p.past.Min, p.past.Max)-p.past.Amount, p.past.Millis, rest, workload.Down)
 	var midnight workload.Instant
@@ -202,7 +203,7 @@ func (b *base) servesCostlyFloor(j *state.Job, a *state.Attempt) bool {
 		if t.Per == "" || logged == nil || logged.Min <= 0 || logged.Cost <= 0 {
 			continue
 		}
-		if isPart(ofTenant+string(j.Spec.Tenant), t.Use) && b.View.Devices.Ref(a.Devices[0]).In(t.Scope) {
+		if targetspec.IsPart(targetspec.TenantPrefix+string(j.Spec.Tenant), t.Use) && b.View.Devices.Ref(a.Devices[0]).In(t.Scope) {
 			return true
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -31,12 +32,12 @@ type goal struct {
 }
 
 func (rb *rowBuilder) addTarget(doc config.Key, t *config.Target) {
-	if Unsupported(config.Document{Target: t}) != "" {
+	if !targetspec.Supported(t) {
 		return // stored by hand or by a later version; listed as such on the targets page
 	}
-	bounds := t.BoundsAt(rb.Now, TargetZone(rb.Policy.Set, t))
+	bounds := t.BoundsAt(rb.Now, targetspec.Zone(rb.Policy.Set, t))
 	classes, ok := rb.inventory.scopeOf(t.Scope)
-	if ok && t.Use != allTrain {
+	if ok && t.Use != targetspec.Training {
 		classes, ok = rb.inventory.withoutFailing(classes)
 	}
 	if !ok || !bounds.Any() {

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -97,9 +98,9 @@ func (rb *rowBuilder) workAside(g *goal) (part, all int64) {
 		if inside || !works || !d.In(g.Scope) || g.Measure == config.MeasureDevices && !kinds[d.Kind] {
 			continue
 		}
-		use := ofCoin + string(d.Work.Coin)
+		use := targetspec.CoinPrefix + string(d.Work.Coin)
 		if d.Use.Kind == workload.Training {
-			use = ofTenant + string(d.Work.Tenant)
+			use = targetspec.TenantPrefix + string(d.Work.Tenant)
 		}
 		watts := rb.excluded.draw(id)
 		if d.JobDraw() > 0 {
@@ -110,7 +111,7 @@ func (rb *rowBuilder) workAside(g *goal) (part, all int64) {
 		if !g.moving || slices.Contains(g.totalUses(), d.Use.Kind) {
 			all += amount
 		}
-		if isPart(use, g.Use) {
+		if targetspec.IsPart(use, g.Use) {
 			part += amount
 		}
 	}
@@ -133,25 +134,9 @@ func (rb *rowBuilder) capacity(g *goal) (watts int64) {
 		full[c.site] += (each + g.draws.nodeIdle[ci]) * int64(len(c.devices))
 	}
 	for name, draw := range full { // The order does not matter for a sum.
-		watts = workload.AddClamped(watts, cmp.Or(writtenCap(rb.Policy.Site(name), g.Scope), draw))
+		watts = workload.AddClamped(watts, cmp.Or(targetspec.WrittenCap(rb.Policy.Site(name), g.Scope), draw))
 	}
 	return min(watts, maxMiningMicro)
-}
-
-// writtenCap returns the cap of a scope's hall or else of the site, or 0.
-func writtenCap(site *config.Site, in *config.Scope) int64 {
-	if site == nil {
-		return 0
-	}
-	if in == nil || in.Hall == "" {
-		return site.Power.Cap
-	}
-	for _, h := range site.Power.Halls {
-		if h.Name == in.Hall {
-			return h.Cap
-		}
-	}
-	return 0
 }
 
 // listed returns a copy of a row's classes, which are all if it names none.

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/sluice-project/sluice/scheduler/decision/conflict"
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -83,6 +85,38 @@ func (r *Round) Targets() []Target {
 	slices.SortFunc(out, func(a, b Target) int { return cmp.Compare(a.Name, b.Name) })
 	r.markConflicts(out)
 	return out
+}
+
+// markConflicts gives each missed target the names of the targets that it conflicts with. The decision itself explains
+// caps and quotas more precisely.
+func (r *Round) markConflicts(list []Target) {
+	b := r.Board
+	var missed []config.Key
+	for _, t := range list {
+		if len(t.Limits) > 0 {
+			missed = append(missed, config.Key{Kind: config.KindTarget, Name: t.Name})
+		}
+	}
+	if len(missed) == 0 || len(list) < 2 {
+		return
+	}
+	var fleet []conflict.Class
+	for _, c := range b.inventory.classes {
+		fleet = append(fleet, conflict.Class{Sample: b.inventory.states[c.devices[0]], Devices: len(c.devices)})
+	}
+	for _, keys := range conflict.AmongTargets(b.View, b.Policy, fleet, missed, b.Now) {
+		for i := range list {
+			var others []string
+			for _, key := range keys {
+				if key.Name != list[i].Name {
+					others = append(others, key.String())
+				}
+			}
+			if len(list[i].Limits) > 0 && len(others) < len(keys) {
+				list[i].Code, list[i].Limits = string(decide.TargetConflict), others
+			}
+		}
+	}
 }
 
 // standing returns a target's figures under the plan.
@@ -189,7 +223,7 @@ func rank(c decide.TargetCode) int {
 // Status returns the target as the log keeps it from an instant on.
 func (t *Target) Status(policy *config.Set, at workload.Instant) state.TargetStatus {
 	d, _ := policy.Get(config.Key{Kind: config.KindTarget, Name: t.Name})
-	zone := TargetZone(policy, d.Target)
+	zone := targetspec.Zone(policy, d.Target)
 	_, midnight := TargetPeriod("day", at, zone)
 	return state.TargetStatus{Name: t.Name, Day: string(config.DateOf(at, zone)), Ends: midnight, Min: t.Min, Max: t.Max, Reached: t.ShareNow(),
 		Cost: t.Cost.Rate, Unpriced: !t.Cost.Known, Unclear: t.Cost.Unclear, Code: t.Code, Limits: t.Limits,

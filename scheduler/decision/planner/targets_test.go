@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/conflict"
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/test/expect"
@@ -54,7 +55,7 @@ func TestAmountsAndTotalsInConflicts(t *testing.T) {
 		w.node("n1", "north", "g1", 8)
 		w.node("a1", "north", "a1", 24)
 		got := ""
-		for _, c := range Conflicts(w.s.View(), w.docs, []config.Key{{Kind: config.KindTarget, Name: "b"}}, w.at) {
+		for _, c := range conflict.Find(w.s.View(), w.docs, []config.Key{{Kind: config.KindTarget, Name: "b"}}, w.at) {
 			got += c.Next
 		}
 		if got != want {

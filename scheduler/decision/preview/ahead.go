@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -76,7 +77,7 @@ type TargetDate struct {
 
 // targetDates lists the future days on which a target begins or its glide path has a point.
 func targetDates(policy *config.Set, t *config.Target, now workload.Instant) []TargetDate {
-	zone := planner.TargetZone(policy, t)
+	zone := targetspec.Zone(policy, t)
 	today := config.Date(now.Time().In(zone).Format(time.DateOnly))
 	days := []config.Date{t.From}
 	for _, g := range t.Glide {
@@ -127,7 +128,7 @@ func HoursAhead(policy *config.Set, name string, now workload.Instant) []workloa
 // InactiveTarget describes a target that has no effect now: it has not begun, is over, or has an empty scope.
 func InactiveTarget(policy *config.Set, d config.Document, now workload.Instant) planner.Target {
 	t := planner.Target{Name: d.Name, Use: d.Target.Use, Min: -1, Max: -1, Code: planner.TargetEmpty}
-	if d.Target.BoundsAt(now, planner.TargetZone(policy, d.Target)).Any() {
+	if d.Target.BoundsAt(now, targetspec.Zone(policy, d.Target)).Any() {
 		return t
 	}
 	t.Code = planner.TargetOver
@@ -143,7 +144,7 @@ func (a Ahead) Price(v *state.View, policy *config.Set, name string, now, wall w
 	dates := targetDates(policy, d.Target, now)
 	for i := range dates {
 		date := &dates[i]
-		bounds := d.Target.BoundsAt(date.At, planner.TargetZone(policy, d.Target))
+		bounds := d.Target.BoundsAt(date.At, targetspec.Zone(policy, d.Target))
 		date.Target = planner.Target{Name: name, Use: d.Target.Use, Min: -1, Max: -1, Terms: state.TargetTerms{Bounds: bounds, Per: d.Target.Per}}
 		if d.Target.Unit() == config.UnitPPM {
 			date.Target.Min, date.Target.Max = bounds.Min.Share(0), bounds.Max.Share(0)

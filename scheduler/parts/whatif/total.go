@@ -3,9 +3,9 @@ package whatif
 import (
 	"fmt"
 
-	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/scheduler/parts/policy/change"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/workload"
@@ -56,7 +56,7 @@ func documentEffectPeriod(policy *config.Set, d config.Document, now workload.In
 	case d.Override != nil:
 		return d.Override.From, d.Override.Until
 	case d.Target != nil:
-		begins, _ = d.Target.From.Begins(planner.TargetZone(policy, d.Target))
+		begins, _ = d.Target.From.Begins(targetspec.Zone(policy, d.Target))
 		return begins, endOfTargetDay(policy, d.Target, d.Target.Until)
 	case d.Calendar != nil:
 		begins = now + maxLookahead
@@ -82,7 +82,7 @@ func glidePathEnd(policy *config.Set, d config.Document) workload.Instant {
 
 // endOfTargetDay returns the end of a day in a target's zone, or 0 for an empty date.
 func endOfTargetDay(policy *config.Set, t *config.Target, day config.Date) workload.Instant {
-	zone := planner.TargetZone(policy, t)
+	zone := targetspec.Zone(policy, t)
 	begins, dated := day.Begins(zone)
 	if !dated {
 		return 0

@@ -3,9 +3,9 @@
 package sample
 
 import (
-	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -93,7 +93,7 @@ func (s *Sample) Enlarge(out *replay.Outcome, policy *config.Set) {
 		}
 	}
 	for d := range policy.OfKind(config.KindTarget) {
-		shares, zone := out.Trace.Targets[d.Name], planner.TargetZone(policy, d.Target)
+		shares, zone := out.Trace.Targets[d.Name], targetspec.Zone(policy, d.Target)
 		for i := range shares {
 			enlarge(s, &shares[i].Amount, &shares[i].Total)
 			shares[i].Terms.Bounds = d.Target.BoundsAt(shares[i].From, zone)

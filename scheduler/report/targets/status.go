@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -147,7 +148,7 @@ func MinForms(policy *config.Set, t planner.Target, at workload.Instant) []strin
 	if !exists {
 		return nil
 	}
-	minimum := d.Target.BoundsAt(at, planner.TargetZone(policy, d.Target)).Min
+	minimum := d.Target.BoundsAt(at, targetspec.Zone(policy, d.Target)).Min
 	if minimum == nil {
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/decision/conflict"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
@@ -60,11 +60,11 @@ func (c *Change) checkTargets(v *state.View, file, document string) error {
 	if len(about) == 0 {
 		return nil
 	}
-	found := planner.Conflicts(v, c.After, about, v.At)
+	found := conflict.Find(v, c.After, about, v.At)
 	if len(found) == 0 {
 		return nil
 	}
-	before := planner.Conflicts(v, v.Policy, about, v.At)
+	before := conflict.Find(v, v.Policy, about, v.At)
 	var texts []string
 	next := ""
 	for _, f := range found {
@@ -72,7 +72,7 @@ func (c *Change) checkTargets(v *state.View, file, document string) error {
 		if f.From != "" {
 			text += ", from " + string(f.From) + " on"
 		}
-		stands := slices.ContainsFunc(before, func(b planner.Conflict) bool { return slices.Equal(b.Documents, f.Documents) })
+		stands := slices.ContainsFunc(before, func(b conflict.Conflict) bool { return slices.Equal(b.Documents, f.Documents) })
 		if f.Settled || stands {
 			c.Notes = append(c.Notes, text+": "+f.Next)
 			continue

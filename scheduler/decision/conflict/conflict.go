@@ -1,4 +1,10 @@
-package planner
+// Package conflict finds the rules of a policy that cannot hold together.
+//
+// A target may be missed for lack of jobs or good prices, which can change. Other rules contradict each other
+// whatever the jobs and prices, such as a floor above another target's ceiling. A small linear program finds
+// these: can each group of like devices be divided among the uses so that every rule holds? If not, dropping one
+// rule after another yields a minimal set of rules in conflict.
+package conflict
 
 import (
 	"cmp"
@@ -7,17 +13,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/lp"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/workload"
 )
-
-// A target may be missed for lack of jobs or good prices, which can change. Other rules contradict each other
-// whatever the jobs and prices, such as a floor above another target's ceiling. A small linear program finds
-// these: can each group of like devices be divided among the uses so that every rule holds? If not, dropping one
-// rule after another yields a minimal set of rules in conflict.
 
 // Conflict is a set of documents that cannot all hold.
 type Conflict struct {
@@ -29,9 +30,9 @@ type Conflict struct {
 	Settled bool
 }
 
-// Conflicts finds the rules of a policy that cannot hold together, today or later. It reports only conflicts that
+// Find returns the rules of a policy that cannot hold together, today or later. It reports only conflicts that
 // involve a document in about.
-func Conflicts(v *state.View, policy *config.Set, about []config.Key, now workload.Instant) []Conflict {
+func Find(v *state.View, policy *config.Set, about []config.Key, now workload.Instant) []Conflict {
 	var out []Conflict
 	fleet := deviceGroups(v, v.EffectiveOf(policy))
 	for _, day := range changeDays(policy, now) {
@@ -53,38 +54,33 @@ func Conflicts(v *state.View, policy *config.Set, about []config.Key, now worklo
 	return out
 }
 
-// markConflicts gives each missed target the names of the targets that it conflicts with.
-func (r *Round) markConflicts(list []Target) {
-	b := r.Board
-	var missed []config.Key
-	for _, t := range list {
-		if len(t.Limits) > 0 {
-			missed = append(missed, config.Key{Kind: config.KindTarget, Name: t.Name})
-		}
-	}
-	if len(missed) == 0 || len(list) < 2 {
-		return
-	}
+// Class is a number of devices that are like a sample.
+type Class struct {
+	Sample  *state.Device
+	Devices int
+}
+
+// AmongTargets lists the sets of targets that cannot hold together now, and that involve one in about. A target appears
+// once for each of its bounds in the set.
+func AmongTargets(v *state.View, policy config.Effective, classes []Class, about []config.Key, now workload.Instant) [][]config.Key {
 	var fleet []deviceGroup
-	for _, c := range b.inventory.classes {
-		fleet = addDeviceGroup(fleet, newDeviceGroup(b.View, b.Policy, *b.inventory.states[c.devices[0]], len(c.devices)))
+	for _, c := range classes {
+		fleet = addDeviceGroup(fleet, newDeviceGroup(v, policy, *c.Sample, c.Devices))
 	}
-	for _, core := range newFeasibility(b.Policy.Set, fleet, missed, b.Now).minimalConflicts(missed) {
-		if slices.ContainsFunc(core, func(c constraint) bool { return c.target == nil }) {
-			continue // The decision itself explains caps and quotas more precisely.
-		}
-		for i := range list {
-			var others []string
-			for _, c := range core {
-				if c.doc.Name != list[i].Name {
-					others = append(others, c.doc.String())
-				}
-			}
-			if len(list[i].Limits) > 0 && len(others) < len(core) {
-				list[i].Code, list[i].Limits = string(decide.TargetConflict), others
-			}
+	var out [][]config.Key
+	for _, core := range newFeasibility(policy.Set, fleet, about, now).minimalConflicts(about) {
+		if !slices.ContainsFunc(core, func(c constraint) bool { return c.target == nil }) {
+			out = append(out, documents(core))
 		}
 	}
+	return out
+}
+
+func documents(core []constraint) (keys []config.Key) {
+	for _, c := range core {
+		keys = append(keys, c.doc)
+	}
+	return keys
 }
 
 // changeDay is a day on which a target begins, ends or has a point of its glide path. Bounds change linearly in
@@ -100,7 +96,7 @@ const maxChangeDays = 100
 func changeDays(policy *config.Set, now workload.Instant) []changeDay {
 	out := []changeDay{{at: now}}
 	for d := range policy.OfKind(config.KindTarget) {
-		zone := TargetZone(policy, d.Target)
+		zone := targetspec.Zone(policy, d.Target)
 		days := []config.Date{d.Target.From, d.Target.Until}
 		for _, g := range d.Target.Glide {
 			days = append(days, g.Date)
@@ -139,10 +135,10 @@ type constraint struct {
 func (c constraint) isShareOf(use string) bool {
 	switch {
 	case c.ofMining:
-		return isPart(use, allMine)
+		return targetspec.IsPart(use, targetspec.Mining)
 	case c.target == nil: // The rule sets an amount.
 		return false
-	case use == allRest: // Only a share of all owned devices counts those at rest.
+	case use == targetspec.Parked: // Only a share of all owned devices counts those at rest.
 		return c.target.Measure == config.MeasureDevices && c.target.Of != config.OfActive
 	}
 	return true
@@ -156,27 +152,23 @@ type feasibility struct {
 	constraints []constraint
 }
 
+// The program has one unknown in each of these units for every group and use.
 const (
-	allRest  = "parked"
-	allMine  = "mining"
-	allTrain = "training"
-	ofCoin   = "coin/"
-	ofTenant = "tenant/"
+	inDevices = iota
+	inPower
+	inMoney
 )
 
-// isPart reports whether one use equals the other or is a part of it.
-func isPart(use, of string) bool {
-	return of == "" || use == of || (of == allMine && strings.HasPrefix(use, ofCoin)) || (of == allTrain && strings.HasPrefix(use, ofTenant))
-}
+var units = map[config.Measure]int{config.MeasureDevices: inDevices, config.MeasurePower: inPower, config.MeasureRevenue: inMoney}
 
 // fewTenants is the number of tenants up to which all guarantees are checked, and not only those in question.
 const fewTenants = 16
 
 // newFeasibility lists the rules of a day. Those in about come last, so that a conflict is attributed to them.
 func newFeasibility(policy *config.Set, fleet []deviceGroup, about []config.Key, at workload.Instant) *feasibility {
-	p := &feasibility{groups: slices.Clone(fleet), uses: []string{allRest, allMine, allTrain}}
+	p := &feasibility{groups: slices.Clone(fleet), uses: []string{targetspec.Parked, targetspec.Mining, targetspec.Training}}
 	for d := range policy.OfKind(config.KindTarget) {
-		if Unsupported(d) == "" {
+		if targetspec.Supported(d.Target) {
 			p.addTarget(policy, d, at)
 		}
 	}
@@ -185,13 +177,14 @@ func newFeasibility(policy *config.Set, fleet []deviceGroup, about []config.Key,
 	}
 	tenants := slices.Collect(policy.OfKind(config.KindTenant))
 	for _, d := range tenants {
-		if slices.Contains(p.uses, ofTenant+d.Name) || slices.Contains(about, d.Key()) || len(tenants) <= fewTenants {
+		if slices.Contains(p.uses, targetspec.TenantPrefix+d.Name) || slices.Contains(about, d.Key()) || len(tenants) <= fewTenants {
 			p.addTenant(d)
 		}
 	}
 	for d := range policy.OfKind(config.KindCoin) {
-		if limit := d.Coin.Risk.MaxShare; limit != nil && slices.Contains(p.uses, ofCoin+d.Name) {
-			p.constraints = append(p.constraints, constraint{doc: d.Key(), text: "at most " + showShare(*limit) + " of what mining brings", use: ofCoin + d.Name, unit: inMoney, share: *limit, ofMining: true})
+		if limit := d.Coin.Risk.MaxShare; limit != nil && slices.Contains(p.uses, targetspec.CoinPrefix+d.Name) {
+			p.constraints = append(p.constraints, constraint{doc: d.Key(), text: "at most " + showShare(*limit) + " of what mining brings",
+				use: targetspec.CoinPrefix + d.Name, unit: inMoney, share: *limit, ofMining: true})
 		}
 	}
 	for _, g := range p.groups {
@@ -218,7 +211,7 @@ func (p *feasibility) addUse(use string) {
 
 func (p *feasibility) addTarget(policy *config.Set, d config.Document, at workload.Instant) {
 	t := d.Target
-	bounds := t.BoundsAt(at, TargetZone(policy, t))
+	bounds := t.BoundsAt(at, targetspec.Zone(policy, t))
 	if !bounds.Any() {
 		return
 	}
@@ -230,7 +223,7 @@ func (p *feasibility) addTarget(policy *config.Set, d config.Document, at worklo
 		}
 		p.groups = append(p.groups, g)
 	}
-	c := constraint{doc: d.Key(), target: t, use: t.Use, scope: t.Scope, unit: unitOf(t.Measure), counts: countedGroups(policy, t)}
+	c := constraint{doc: d.Key(), target: t, use: t.Use, scope: t.Scope, unit: units[t.Measure], counts: countedGroups(policy, t)}
 	of := ""
 	if t.Unit() == config.UnitPPM {
 		of = " of " + cmp.Or(string(t.Total), string(t.Measure))
@@ -247,7 +240,7 @@ func (p *feasibility) addTarget(policy *config.Set, d config.Document, at worklo
 	}
 	if b := bounds.Max; b != nil {
 		c.isMin, c.text = false, t.Use+" at most "+showBound(*b)+of
-		c.ofMining = c.unit == inMoney && t.Scope == nil && strings.HasPrefix(t.Use, ofCoin)
+		c.ofMining = c.unit == inMoney && t.Scope == nil && strings.HasPrefix(t.Use, targetspec.CoinPrefix)
 		p.constraints = append(p.constraints, c.bounded(*b))
 	}
 }
@@ -279,7 +272,7 @@ func (p *feasibility) addTenant(d config.Document) {
 	if t.Guarantee+t.Borrow == 0 {
 		return
 	}
-	use := ofTenant + d.Name
+	use := targetspec.TenantPrefix + d.Name
 	p.addUse(use)
 	able := 0.0
 	for _, g := range p.groups {
@@ -287,9 +280,11 @@ func (p *feasibility) addTenant(d config.Document) {
 			able += g.n
 		}
 	}
-	p.constraints = append(p.constraints, constraint{doc: d.Key(), text: fmt.Sprintf("at most %d GPUs", t.Guarantee+t.Borrow), use: use, unit: inDevices, amount: float64(t.Guarantee + t.Borrow)})
+	p.constraints = append(p.constraints, constraint{doc: d.Key(), text: fmt.Sprintf("at most %d GPUs", t.Guarantee+t.Borrow),
+		use: use, unit: inDevices, amount: float64(t.Guarantee + t.Borrow)})
 	if t.Guarantee > 0 {
-		p.constraints = append(p.constraints, constraint{doc: d.Key(), text: fmt.Sprintf("%d GPUs guaranteed", t.Guarantee), use: use, unit: inDevices, isMin: true, amount: min(float64(t.Guarantee), able)})
+		p.constraints = append(p.constraints, constraint{doc: d.Key(), text: fmt.Sprintf("%d GPUs guaranteed", t.Guarantee),
+			use: use, unit: inDevices, isMin: true, amount: min(float64(t.Guarantee), able)})
 	}
 }
 
@@ -310,12 +305,8 @@ func (p *feasibility) minimalConflicts(about []config.Key) [][]constraint {
 		if len(core) == 0 {
 			return out // The program is infeasible even without rules.
 		}
-		docs := map[config.Key]bool{}
-		concerns := false
-		for _, c := range core {
-			docs[c.doc] = true
-			concerns = concerns || slices.Contains(about, c.doc)
-		}
+		docs := slices.Compact(documents(core))
+		concerns := slices.ContainsFunc(docs, func(doc config.Key) bool { return slices.Contains(about, doc) })
 		if concerns && len(docs) > 1 {
 			out = append(out, core)
 		}
@@ -346,7 +337,7 @@ func (p *feasibility) feasible(demands []constraint) bool {
 	for _, g := range p.groups {
 		sharedOut := m.AddRow(g.n/p.all, g.n/p.all)
 		for _, use := range p.uses {
-			if !g.trains && isPart(use, allTrain) {
+			if !g.trains && targetspec.IsPart(use, targetspec.Training) {
 				continue
 			}
 			c := cell{g: g, use: use}
@@ -371,7 +362,7 @@ func (p *feasibility) feasible(demands []constraint) bool {
 				continue
 			}
 			v := 0.0
-			if isPart(x.use, c.use) {
+			if targetspec.IsPart(x.use, c.use) {
 				v = 1
 			}
 			if c.isShareOf(x.use) {
@@ -380,7 +371,7 @@ func (p *feasibility) feasible(demands []constraint) bool {
 			if v != 0 {
 				x.rows[c.unit], x.values[c.unit] = append(x.rows[c.unit], int32(row)), append(x.values[c.unit], v)
 			}
-			if atWork >= 0 && x.use != allRest {
+			if atWork >= 0 && x.use != targetspec.Parked {
 				x.rows[c.unit], x.values[c.unit] = append(x.rows[c.unit], int32(atWork)), append(x.values[c.unit], 1)
 			}
 		}
@@ -419,9 +410,9 @@ func (p *feasibility) addRows(m *lp.Model, c constraint) (row, atWork int) {
 
 func (g deviceGroup) drawsAt(use string) [2]float64 {
 	switch {
-	case use == allRest:
+	case use == targetspec.Parked:
 		return g.rests
-	case isPart(use, allMine):
+	case targetspec.IsPart(use, targetspec.Mining):
 		return g.mines
 	}
 	return g.jobs
@@ -429,18 +420,17 @@ func (g deviceGroup) drawsAt(use string) [2]float64 {
 
 // describe names the rules of a conflict, and suggests for each target a share that fits the other rules.
 func (p *feasibility) describe(core []constraint) Conflict {
-	c := Conflict{}
+	c := Conflict{Documents: documents(core)}
 	var names, ways []string
 	low, high := 101, 0
 	yields := ""
 	for i, x := range core {
-		c.Documents = append(c.Documents, x.doc)
 		names = append(names, fmt.Sprintf("%s (%s)", x.doc, x.text))
 		if x.target == nil {
 			c.Settled = true
 			continue
 		}
-		tier := TierOf(x.target)
+		tier := targetspec.Tier(x.target)
 		low = min(low, tier)
 		if tier > high {
 			high, yields = tier, x.doc.String()

@@ -1,4 +1,4 @@
-package planner
+package conflict
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -41,7 +42,7 @@ func (c constraint) countsGroup(g deviceGroup) bool {
 
 // countedGroups selects the groups in a target's total of devices. It returns nil for the GPUs.
 func countedGroups(policy *config.Set, t *config.Target) func(deviceGroup) bool {
-	name, mined := strings.CutPrefix(t.Use, ofCoin)
+	name, mined := strings.CutPrefix(t.Use, targetspec.CoinPrefix)
 	coin := policy.Coin(workload.CoinName(name))
 	switch total := t.ChosenTotal(); {
 	case total == config.TotalDevices:
@@ -60,7 +61,7 @@ func countedGroups(policy *config.Set, t *config.Target) func(deviceGroup) bool 
 	return nil
 }
 
-// capacity returns the kW that a share of the cap refers to, like rowBuilder.capacity.
+// capacity returns the kW that a share of the cap refers to, like the planner's rowBuilder.capacity.
 func (p *feasibility) capacity(policy *config.Set, in *config.Scope) (kW float64) {
 	for d := range policy.OfKind(config.KindSite) {
 		full, inScope := int64(0), false
@@ -70,15 +71,18 @@ func (p *feasibility) capacity(policy *config.Set, in *config.Scope) (kW float64
 			}
 		}
 		if inScope {
-			kW += kilowatts(cmp.Or(writtenCap(d.Site, in), full))
+			kW += kilowatts(cmp.Or(targetspec.WrittenCap(d.Site, in), full))
 		}
 	}
 	return kW
 }
 
+// maxAmount is the highest amount that the planner counts.
+const maxAmount = 3_000_000_000_000
+
 // nearestBound returns the bound closest to a target's that can hold with the other constraints.
 func (p *feasibility) nearestBound(x constraint, others []constraint) config.Bound {
-	step, most := int64(1), int64(maxMiningMicro)
+	step, most := int64(1), int64(maxAmount)
 	if x.bound.Unit == config.UnitPPM {
 		step, most = 100, int64(workload.One) // Shares are shown with two decimals of a percent.
 	}
