@@ -73,8 +73,6 @@ var forbidden = []struct {
 	{"scheduler/model/config", nil, impureBut("net", "net/url", "net/netip", "context", "sync"), pureReason}, // It parses addresses, and declares the store.
 	{"scheduler/model/state", nil, impureBut("sync", "sync/atomic"), pureReason},                             // Views share its tables.
 	{"scheduler/decision", nil, append(impureBut(), module+"scheduler/auth"), pureReason},
-	{"scheduler/decision", nil, []string{module + "scheduler/decision/explain"},
-		"explanations read a finished round, and no decision depends on them"},
 	{"scheduler/report", nil, impure, pureReason},
 	{"scheduler/format", nil, []string{"net"}, "a file is read without knowing who fetched it"},
 	{"scheduler/decision/decide", nil, []string{"time"},

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/decision/explain"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/explain"
 	"github.com/sluice-project/sluice/workload"
 )
 

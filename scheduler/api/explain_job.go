@@ -8,10 +8,10 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
-	"github.com/sluice-project/sluice/scheduler/decision/explain"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/explain"
 	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/workload"
 )

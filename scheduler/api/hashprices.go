@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/decision/explain"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/explain"
 	"github.com/sluice-project/sluice/workload"
 )
 

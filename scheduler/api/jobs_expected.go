@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/whatif"
+	"github.com/sluice-project/sluice/scheduler/report/explain"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -58,7 +58,7 @@ func describeTaken(v *state.View, p whatif.JobTrial) string {
 	return text
 }
 
-func addExpected(m *sluicev1.Job, j state.Job, all map[workload.JobID]planner.Expected) {
+func addExpected(m *sluicev1.Job, j state.Job, all map[workload.JobID]explain.Expected) {
 	e, known := all[j.ID]
 	if !known || (j.Phase != workload.Queued && j.Phase != workload.Active) {
 		return

@@ -1,3 +1,3 @@
 // Package report derives what people read from the state and the log, in pure functions: incidents, the audit
-// trail, proofs of curtailment, settled payouts and the checks of an upgrade.
+// trail, proofs of curtailment, settled payouts, the checks of an upgrade and the explanations of a round.
 package report

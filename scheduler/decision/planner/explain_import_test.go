@@ -1,8 +1,8 @@
 package planner_test
 
 import (
-	"github.com/sluice-project/sluice/scheduler/decision/explain"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/report/explain"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -11,6 +11,18 @@ func init() {
 		return planner.JobExplanation(explain.Job(r, id))
 	}
 	planner.ExplainDevice = explainDevice
+	planner.ExplainPlace = explain.PlaceJob
+	planner.ExplainWait = func(s planner.Submission) (workload.Reason, planner.Expected) {
+		why, expected := explain.Wait(s)
+		return why, planner.Expected(expected)
+	}
+	planner.ExplainForecast = func(r *planner.Round) map[workload.JobID]planner.Expected {
+		all := map[workload.JobID]planner.Expected{}
+		for id, expected := range explain.Forecast(r) {
+			all[id] = planner.Expected(expected)
+		}
+		return all
+	}
 }
 
 func explainDevice(r *planner.Round, id workload.DeviceID) (planner.DeviceExplanation, error) {

@@ -116,6 +116,14 @@ func (f gangFit) first(order []int) []int {
 	return picked
 }
 
+// whole is first, but returns nil unless the result is the whole gang.
+func (f gangFit) whole(order []int) []int {
+	if picked := f.first(order); len(picked) == f.width {
+		return picked
+	}
+	return nil
+}
+
 // admits reports whether further devices keep the limits.
 func (f gangFit) admits(devices []int, byClass map[int]int) bool {
 	within := f.count(devices, byClass, 1)
@@ -156,10 +164,7 @@ func (f gangFit) compact(devices []int) []int {
 		}
 		missing -= rack.room
 	}
-	if picked := f.first(order); len(picked) == f.width {
-		return picked
-	}
-	return nil
+	return f.whole(order)
 }
 
 // byIsland orders a node's devices so that the gang's share takes the fewest islands.

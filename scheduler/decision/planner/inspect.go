@@ -88,6 +88,68 @@ func (b *Board) PriceDrops(id workload.JobID) []time.Duration {
 	return slices.DeleteFunc(drops, func(d time.Duration) bool { return d <= 0 })
 }
 
+// hasKnownEnd reports whether a job's wait ends when the jobs before it end.
+func hasKnownEnd(c workload.Code) bool {
+	switch c {
+	case workload.CodeNoFit, workload.CodeReserved, workload.CodeHeld, workload.CodeIntegrality, workload.CodeDwell, workload.CodeNew, workload.CodeQueue:
+		return true
+	}
+	return false
+}
+
+// Never is the end of a job without a time limit.
+const Never = never
+
+// Slot is a device and when it will be free of jobs.
+type Slot struct {
+	Device int
+	FreeAt workload.Instant
+	Job    workload.JobID // This job leaves the device then.
+}
+
+// Slots lists the devices under the plan, in the groups that a gang may span.
+func (r *Round) Slots() [][]Slot {
+	b := r.Board
+	all := make([]Slot, len(b.inventory.devices))
+	for pos, on := range r.Jobs {
+		for _, i := range on {
+			id := b.offering.jobs[pos]
+			all[i] = Slot{FreeAt: b.endOfRun(b.View.Jobs.Ref(id)), Job: id}
+		}
+	}
+	groups := make([][]Slot, len(b.inventory.groups))
+	for gi, g := range b.inventory.groups {
+		for _, i := range g.devices {
+			all[i].Device = i
+			groups[gi] = append(groups[gi], all[i])
+		}
+	}
+	return groups
+}
+
+// WaitingForDevices lists the queued jobs that wait only for the end of other jobs, the strongest claim first.
+func (r *Round) WaitingForDevices() (ids []workload.JobID) {
+	for _, m := range r.Board.queue.byStrength() {
+		if !r.Places(m.id) && hasKnownEnd(r.Board.View.Jobs.At(m.id).Reason.Code) {
+			ids = append(ids, m.id)
+		}
+	}
+	return ids
+}
+
+// GangFit returns the groups of Slots that suit a job, which are none if it is bound to nodes. pick takes the job's
+// narrowest gang from a group's devices in the given order, or returns nil if too few fit under the caps.
+func (b *Board) GangFit(j *state.Job) (groups []int, pick func(devices []int) []int) {
+	s := b.inventory
+	_, bound := s.localTo(j)
+	for gi, g := range s.groups {
+		if !bound && s.trainsOn(&j.Spec, g) {
+			groups = append(groups, gi)
+		}
+	}
+	return groups, s.fitFor(j.Spec.Gang, narrowest(j.Spec.Gang)).under(b.headroom.atRest(), b.paces.jobWatts(j)).whole
+}
+
 // DecidedDevice is a device on which a round has decided.
 type DecidedDevice struct {
 	round        *Round

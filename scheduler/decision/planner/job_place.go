@@ -6,7 +6,6 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/market"
-	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -38,26 +37,15 @@ func (b *Board) kindOf(class, devices int, reserved ...workload.DeviceID) GPUKin
 	return GPUKind{Site: c.site, Hall: c.key.hall, Model: c.key.model, Devices: devices, Reserved: reserved, QuotaPrice: b.energy.quotas[c.site].MicroPerKWh}
 }
 
-// PlaceJob finds the GPUs for one more job, which has a time limit and no reservation. A job that must wait gets the
-// class on which it gains most.
-func (r *Round) PlaceJob(v *state.View, spec workload.Spec, now, wall workload.Instant, waived ...string) (JobPlace, error) {
-	spec = spec.Default()
-	s := r.TrySubmit(v, spec, now, wall, waived...)
-	b, p := s.Round.Board, JobPlace{StartsBy: now}
+// Place returns the GPUs that the job would get and what it pays for them. It reports false if none could take it.
+func (s Submission) Place() (JobPlace, bool) {
+	b := s.Round.Board
 	class, money, width := s.likelyPlace()
-	if !s.Starts() {
-		why, expected := s.Wait()
-		p.Waits, p.StartsBy = why, expected.Start
-	}
 	if class == decide.None {
-		return p, workload.Errorf(workload.Unavailable, "no devices could take the job now: %s", p.Waits.Sentence(b.Cluster.Currency))
+		return JobPlace{}, false
 	}
-	if spec.NotBefore > wall && p.StartsBy < now+spec.NotBefore-wall {
-		p.StartsBy, p.Waits = 0, workload.Why(workload.CodeQueue, workload.FigNotBefore.Of(spec.NotBefore))
-	}
-	p.GPUKind = b.kindOf(class, width, b.inventory.devices[b.inventory.classes[class].devices[0]])
-	p.Pays = money.Gross.Over(spec.Limits.Time.Milliseconds(), workload.Up) * workload.Money(width)
-	return p, nil
+	kind := b.kindOf(class, width, b.inventory.devices[b.inventory.classes[class].devices[0]])
+	return JobPlace{GPUKind: kind, Pays: money.Gross.Over(s.Job.Spec.Limits.Time.Milliseconds(), workload.Up) * workload.Money(width)}, true
 }
 
 // likelyPlace returns the class on which the job starts, or else that on which it gains most, with the money of one GPU.

@@ -93,9 +93,8 @@ func (s Submission) placed() []int {
 // Starts reports whether the round starts the job.
 func (s Submission) Starts() bool { return len(s.placed()) > 0 }
 
-// Wait returns why the job does not start, and its latest start and end as far as time limits
-// determine them.
-func (s Submission) Wait() (workload.Reason, Expected) {
+// WhyWaits returns why the job does not start, and whether its wait ends when the jobs before it end.
+func (s Submission) WhyWaits() (_ workload.Reason, knownEnd bool) {
 	waiting := Waiting{Round: s.Round}
 	why, known := waiting.Why(s.Job.ID)
 	if !known {
@@ -104,12 +103,5 @@ func (s Submission) Wait() (workload.Reason, Expected) {
 	if why.Code == workload.CodeNew {
 		why = workload.Why(workload.CodeQueue)
 	}
-	switch {
-	case why.Code == workload.CodeLater:
-		start, _ := why.Value(workload.FigStartsAbout)
-		return why, Expected{Start: workload.Instant(start)}
-	case hasKnownEnd(why.Code):
-		return why, s.Round.Forecast()[s.Job.ID]
-	}
-	return why, Expected{}
+	return why, hasKnownEnd(why.Code)
 }

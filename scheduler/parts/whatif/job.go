@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/replay"
+	"github.com/sluice-project/sluice/scheduler/report/explain"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -56,7 +57,7 @@ func (p baseState) placeJob(ctx context.Context, spec workload.Spec, waived ...s
 	if spec.Reserve {
 		return planner.PlaceReservation(p.v, spec, p.now, p.wall)
 	}
-	return p.lastRound().PlaceJob(p.v, spec, p.now, p.wall, waived...)
+	return explain.PlaceJob(p.lastRound(), p.v, spec, p.now, p.wall, waived...)
 }
 
 // lastRound returns the newest scheduling round. The caller must have called Acquire.
@@ -112,7 +113,7 @@ type JobTrial struct {
 	Stops []workload.JobID
 	// Waits is true if the job would have to wait. Job.Reason then says why.
 	Waits    bool
-	Forecast map[workload.JobID]planner.Expected
+	Forecast map[workload.JobID]explain.Expected
 }
 
 // TryJob is a dry run of submitting a job. It reports whether and when the job would start.
@@ -138,10 +139,10 @@ func (p baseState) trySubmit(ctx context.Context, spec workload.Spec, waived ...
 		trial.Devices, trial.Stops = out.Devices, out.Stops
 		return trial, nil
 	}
-	why, expected := out.Wait()
+	why, expected := explain.Wait(out.Submission)
 	trial.Job.Reason, trial.Waits = why, true
 	if expected.Start != 0 {
-		trial.Forecast = map[workload.JobID]planner.Expected{s.Job.ID: expected}
+		trial.Forecast = map[workload.JobID]explain.Expected{s.Job.ID: expected}
 	}
 	return trial, nil
 }

@@ -4,9 +4,9 @@ import (
 	"context"
 	"maps"
 
-	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/replay"
+	"github.com/sluice-project/sluice/scheduler/report/explain"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -14,13 +14,13 @@ import (
 const startCheckHorizon = 3 * dayMillis
 
 // Expect returns the latest start and end of some jobs, as far as time limits determine them.
-func (w *Service) Expect(ctx context.Context, v *state.View, jobs []workload.JobID) (map[workload.JobID]planner.Expected, error) {
+func (w *Service) Expect(ctx context.Context, v *state.View, jobs []workload.JobID) (map[workload.JobID]explain.Expected, error) {
 	sameJobs := func(decided *state.View) bool { return decided.Jobs.Len() == v.Jobs.Len() }
-	all, err := readRound(ctx, w, v, sameJobs, (*planner.Round).Forecast)
+	all, err := readRound(ctx, w, v, sameJobs, explain.Forecast)
 	if err != nil {
 		return nil, err
 	}
-	expected := map[workload.JobID]planner.Expected{}
+	expected := map[workload.JobID]explain.Expected{}
 	for _, id := range jobs {
 		if e, known := all[id]; known {
 			expected[id] = e
@@ -32,8 +32,8 @@ func (w *Service) Expect(ctx context.Context, v *state.View, jobs []workload.Job
 // dropUnconfirmedStarts removes from expected the start times that a simulation does not confirm. The queue's
 // forecast knows only when GPUs come free, and not whether a job's bid, a cap or a target lets it have them.
 // Starts that are too far ahead to simulate stay. extraJobs are simulated in addition to the real jobs.
-func (p baseState) dropUnconfirmedStarts(ctx context.Context, expected map[workload.JobID]planner.Expected, extraJobs ...replay.Job) error {
-	tried := func(e planner.Expected) bool {
+func (p baseState) dropUnconfirmedStarts(ctx context.Context, expected map[workload.JobID]explain.Expected, extraJobs ...replay.Job) error {
+	tried := func(e explain.Expected) bool {
 		return e.Start != 0 && e.Start <= p.now+startCheckHorizon && p.isQuickToSimulate(p.now, e.Start)
 	}
 	last := workload.Instant(0)
@@ -56,7 +56,7 @@ func (p baseState) dropUnconfirmedStarts(ctx context.Context, expected map[workl
 	if err != nil {
 		return err
 	}
-	maps.DeleteFunc(expected, func(id workload.JobID, e planner.Expected) bool {
+	maps.DeleteFunc(expected, func(id workload.JobID, e explain.Expected) bool {
 		runs := played.trace.Jobs[id]
 		return tried(e) && (len(runs) == 0 || runs[0].From > max(e.Start, p.now).Add(slack))
 	})

@@ -3,8 +3,8 @@ package whatif
 import (
 	"context"
 
-	"github.com/sluice-project/sluice/scheduler/decision/explain"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/explain"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -81,7 +81,7 @@ func (a adviser) fewerGPUs(why workload.Reason) int64 {
 func (a adviser) reasonWith(why workload.Reason, advice bidAdvice) workload.Reason {
 	if why.Code == workload.CodeDwell {
 		if trial := a.round.TryUpdate(a.id, 0, func(*workload.Spec) {}); !trial.Starts() {
-			why, _ = trial.Wait()
+			why, _ = trial.WhyWaits()
 		}
 	}
 	priced := dependsOnBid(why)
