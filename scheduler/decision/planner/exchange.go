@@ -3,6 +3,7 @@ package planner
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/market"
@@ -203,38 +204,39 @@ func (v *values) lossOf(ps *paces, j *state.Job, a *state.Attempt, ci int) workl
 	return workload.Rate(min(rate, 1<<61) + min(kill, 1<<61))
 }
 
-// cheapest takes victims in order until a gang fits, and lets those off again
-// that turn out not to be needed. It returns the gang's devices, or false when
-// even all victims make no complete placement.
+// cheapest returns the victims that a gang needs, and the gang's devices. It reports false if the gang needs none, or
+// if even all victims make no complete placement.
 func (xb *exchangeBuilder) cheapest(free []int, running []victim, width, share int) ([]victim, []int, bool) {
-	fit := func(victims []victim) []int {
+	place := func(victims []victim) []int {
 		open := slices.Clone(free)
 		for _, v := range victims {
 			open = append(open, v.frees...)
 		}
 		return xb.inventory.pack(open, width, share)
 	}
-	n := 0
-	for n < len(running) && fit(running[:n]) == nil {
-		n++
+	victims, _ := neededVictims(running, len(running), func(stopped []victim) bool { return place(stopped) != nil })
+	return victims, place(victims), len(victims) > 0
+}
+
+// neededVictims takes candidates in order until a gang fits, and then tries to spare up to reprieves of them, the last
+// first. It reports false if the gang does not fit even after all have stopped.
+func neededVictims[V any](candidates []V, reprieves int, fits func(stopped []V) bool) ([]V, bool) {
+	if !fits(candidates) {
+		return nil, false
 	}
-	victims := slices.Clone(running[:n])
-	devices := fit(victims)
-	for i := len(victims) - 1; i >= 0 && devices != nil; i-- {
-		if fewer := fit(slices.Delete(slices.Clone(victims), i, i+1)); fewer != nil {
-			victims, devices = slices.Delete(victims, i, i+1), fewer
+	victims := candidates[:sort.Search(len(candidates), func(n int) bool { return fits(candidates[:n]) })]
+	for n := len(victims) - 2; n >= 0 && reprieves > 0; n, reprieves = n-1, reprieves-1 {
+		if fewer := slices.Concat(victims[:n], victims[n+1:]); fits(fewer) {
+			victims = fewer
 		}
 	}
-	return victims, devices, devices != nil && len(victims) > 0
+	return victims, true
 }
 
 // pack picks width devices, in shares of nodes where share is not 0, or nil.
 func (s *inventory) pack(open []int, width, share int) []int {
 	slices.Sort(open)
-	if picked := (gangFit{inventory: s, width: width, perNode: share}).first(open); len(picked) == width {
-		return picked
-	}
-	return nil
+	return gangFit{inventory: s, width: width, perNode: share}.whole(open)
 }
 
 // addExchanged puts an exchange's job on the board as if it ran already, since

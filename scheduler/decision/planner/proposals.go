@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"slices"
-	"sort"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -230,20 +229,14 @@ func (p *proposer) findContested(s gangSearch) (found [][]int) {
 // maxReprieves bounds the victims that one search tries to spare.
 const maxReprieves = 16
 
-// preempt takes victims in order until the gang fits, and then spares those that it does not need.
-func (p *proposer) preempt(s gangSearch, victims []runningJob) []int {
-	fits := func(stopped []runningJob) bool {
+// preempt returns the gang's devices after the victims that it needs have stopped, or nil.
+func (p *proposer) preempt(s gangSearch, candidates []runningJob) []int {
+	victims, fits := neededVictims(candidates, maxReprieves, func(stopped []runningJob) bool {
 		freed := p.without(stopped)
-		return len(s.under(freed.power, s.watts).first(s.allowed(freed.devices))) == s.width
-	}
-	if !fits(victims) {
+		return s.under(freed.power, s.watts).whole(s.allowed(freed.devices)) != nil
+	})
+	if !fits {
 		return nil
-	}
-	victims = victims[:sort.Search(len(victims), func(n int) bool { return fits(victims[:n]) })]
-	for n, tries := len(victims)-2, 0; n >= 0 && tries < maxReprieves; n, tries = n-1, tries+1 {
-		if fewer := slices.Concat(victims[:n], victims[n+1:]); fits(fewer) {
-			victims = fewer
-		}
 	}
 	return s.in(p.without(victims))
 }
