@@ -3,7 +3,7 @@ package replay
 import (
 	"slices"
 
-	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/decision/baseline"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -78,22 +78,22 @@ func (s Scene) sharesCap() bool {
 }
 
 // jobMeans spreads each job evenly over the GPUs that could run it. It returns nil if no job comes.
-func (s Scene) jobMeans() map[planner.GPUGroup]planner.JobMean {
+func (s Scene) jobMeans() map[baseline.GPUGroup]baseline.JobMean {
 	jobs := s.expectedJobs()
 	if len(jobs) == 0 {
 		return nil
 	}
-	groups := map[planner.GPUGroup][]*state.Device{}
+	groups := map[baseline.GPUGroup][]*state.Device{}
 	for _, id := range s.Start.DeviceIDs() {
 		if d := s.Start.Devices.Ref(id); d.Kind == workload.GPU {
-			group := planner.GPUGroup{Site: d.Site, Model: d.Model}
+			group := baseline.GPUGroup{Site: d.Site, Model: d.Model}
 			groups[group] = append(groups[group], d)
 		}
 	}
 	policy := s.Start.EffectiveOf(s.Policy)
-	means := map[planner.GPUGroup]planner.JobMean{}
+	means := map[baseline.GPUGroup]baseline.JobMean{}
 	for _, j := range jobs {
-		var suited []planner.GPUGroup
+		var suited []baseline.GPUGroup
 		var gpus int64
 		for group, devices := range groups { // Order does not matter for sums.
 			if state.Eligible(j.Spec, *devices[0]) {

@@ -88,7 +88,7 @@ func composeAfter(last *Board, v *state.View, written *config.Set, now, wall wor
 	b.paces = newPaces(in, b.sites, b.inventory)
 	p.Zones = b.headroom.problemZones(b.sites)
 	if t.rule.Operator {
-		b.headroom, p.Zones = b.operator().limitMiners()
+		b.headroom, p.Zones = b.limitMiners()
 	}
 
 	// 3. The queue, and the dwells that give way to it.

@@ -55,7 +55,7 @@ func (eb *energyBuilder) spendBudget(site workload.SiteName, usedWh int64) looka
 	floor := eb.baseLoad(site)
 	spare := budget.wattHours - usedWh - workload.MulDiv(floor+expected.Watts, int64(budget.until-eb.Now), workload.HourMillis, workload.Up)
 	miners := eb.demandWith(site, state.JobLoad{Devices: expected.Devices})
-	lines := eb.timerLines(site, eb.terms.rule.timers[site].limits, floor)
+	lines := eb.timerLines(site, eb.terms.rule.timers[site].Limits, floor)
 	worth := eb.newForecaster(site).futureUntil(budget.until, true).Outcomes().Quota(miners, spare, lines)
 	worth.Watts += floor + load.Watts + bursts
 	return worth

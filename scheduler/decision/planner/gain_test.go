@@ -3,7 +3,7 @@ package planner
 import (
 	"testing"
 
-	"github.com/sluice-project/sluice/scheduler/decision/lookahead"
+	"github.com/sluice-project/sluice/scheduler/decision/baseline"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -77,17 +77,8 @@ func TestTheOtherHallRunsEachJobOnceAndOnlyIfItCouldStart(t *testing.T) {
 		w.node("n2", "north", "g1", 2)
 		w.submit("job", 1, c.bid)
 		_, other := w.decidedRound().usages()
-		expect.Equal(t, name, other.net, c.want)
+		expect.Equal(t, name, other.Net, c.want)
 	}
-}
-
-func TestASharedBudgetGoesToTheBestMinersThatPay(t *testing.T) {
-	list := []miners{{count: 1, watts: 1000, worth: 90}, {count: 2, watts: 1000, worth: 80}, {count: 1, watts: 1000, worth: 70}}
-	var got []int64
-	for _, tenths := range withinBudget(list, lookahead.Quota{Shared: true, Watts: 1500, Price: 20}, 50) {
-		got = append(got, tenths)
-	}
-	expect.Equal(t, "tenths", got, []int64{10, 5})
 }
 
 func TestTheOtherHallsPeakFollowsTheDaysLowestOpenPrice(t *testing.T) {
@@ -98,7 +89,8 @@ func TestTheOtherHallsPeakFollowsTheDaysLowestOpenPrice(t *testing.T) {
 	} {
 		w := worldOfG1(t, 1, policy, "{kind: Tariff, name: flat, currency: USD, demandCharge: {price: 1 USD/kW, per: month}, "+
 			"bands: [{price: 0.02 USD/kWh, hours: '02:00-04:00'}, {price: 0.05 USD/kWh}]}")
-		_, got := w.composed().budgetToday("north", []miners{{count: 1, watts: 3000, worth: 60_000}}, nil, 0)
+		b := w.composed()
+		_, got := b.operator().BudgetToday("north", b.meterOf("north"), []baseline.Miners{{Count: 1, Watts: 3000, Worth: 60_000}}, nil, 0)
 		expect.Equal(t, policy, got, want)
 	}
 }
@@ -106,6 +98,7 @@ func TestTheOtherHallsPeakFollowsTheDaysLowestOpenPrice(t *testing.T) {
 func TestExcludedDevicesDrawFromTheOtherHallsBudget(t *testing.T) {
 	w := worldOfG1(t, 5, quotaSite("24kWh", "day"), overrideNamed("o", "use: park, scope: {node: n1}"))
 	w.node("n2", "north", "a1", 1)
-	quota, _ := w.composed().budgetToday("north", []miners{{count: 1, watts: 3000, worth: 60_000}}, nil, 20)
+	b := w.composed()
+	quota, _ := b.operator().BudgetToday("north", b.meterOf("north"), []baseline.Miners{{Count: 1, Watts: 3000, Worth: 60_000}}, nil, 20)
 	expect.Equal(t, "watts for miners", quota.Watts, 1000-20-5*20)
 }

@@ -162,55 +162,6 @@ func (s *sites) miningMoney(c *class, o market.Option) (money market.Money, quot
 	return c.miningMoney(o, price, market.Haircut(s.Policy.Set, o.Coin, s.View.Quotes), s.byName[c.site].priceOf(workload.Mining)), quoted, ok
 }
 
-// Baseline is what two simpler rules would net now with the same devices: mine
-// the best coin always, and park always.
-func (b *Board) Baseline() (allMining, allParked workload.Rate) {
-	mining, parked := b.Counterfactuals()
-	return mining.Net(), parked.Net()
-}
-
-// Counterfactuals are the totals of both rules.
-func (b *Board) Counterfactuals() (allMining, allParked market.PerHour) {
-	best, watts := make([]market.PerHour, len(b.inventory.classes)), make([]int64, len(b.inventory.classes))
-	for i, c := range b.inventory.classes {
-		best[i], watts[i] = market.PerHour{Energy: c.idle.Energy}, c.idle.Watts // what cannot mine is parked
-	}
-	seen := make([]bool, len(b.inventory.classes))
-	for _, c := range b.mining.cells {
-		f := market.PerHour{Gross: c.money.Gross, Energy: c.money.Energy}
-		if !c.banned && c.option.Hash > 0 && (!seen[c.class] || f.Net() > best[c.class].Net()) {
-			best[c.class], seen[c.class], watts[c.class] = f, true, c.money.Watts
-		}
-	}
-	mine := b.minersUnderCaps(best, watts) // a rule that breaks the caps would be no comparison
-	for i, c := range b.inventory.classes {
-		n, on := workload.Rate(len(c.devices)), workload.Rate(mine[i])
-		allParked.Energy += n * c.idle.Energy
-		allMining.Gross += on * best[i].Gross
-		allMining.Energy += on*best[i].Energy + (n-on)*c.idle.Energy
-	}
-	nodes := b.nodeIdleCost()
-	allMining.Energy, allParked.Energy = allMining.Energy+nodes, allParked.Energy+nodes
-	rest := func(i int) int64 {
-		return int64(len(b.inventory.classes[i].devices)) * b.inventory.classes[i].idle.Watts
-	}
-	allMining.Gross += b.energy.undrawn(func(i int) int64 { return rest(i) + mine[i]*(watts[i]-b.inventory.classes[i].idle.Watts) })
-	allParked.Gross += b.energy.undrawn(rest)
-	paid := b.sites.gridPay()
-	allMining.Gross, allParked.Gross = allMining.Gross+paid, allParked.Gross+paid
-	for name, p := range b.energy.peaks { // sums: order does not matter
-		resting, working := p.aside, p.aside
-		for i, c := range b.inventory.classes {
-			if c.site == name {
-				resting, working = resting+rest(i), working+rest(i)+mine[i]*(watts[i]-c.idle.Watts)
-			}
-		}
-		allMining.Peaks += b.terms.contracts[name].steadyCost(working)
-		allParked.Peaks += b.terms.contracts[name].steadyCost(resting)
-	}
-	return allMining, allParked
-}
-
 // bestOther is the best a device of a class could net on another use than the
 // given one, among those that are open now.
 func (m *mining) bestOther(ci int, use decide.Use) (other decide.Use, net workload.Rate) {

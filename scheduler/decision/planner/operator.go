@@ -1,175 +1,134 @@
 package planner
 
 import (
-	"cmp"
-	"slices"
+	"maps"
 
+	"github.com/sluice-project/sluice/scheduler/decision/baseline"
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/lookahead"
 	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// operator runs the hall without Sluice, in a replay and in a running cluster's gain. The miners that earn most per
-// kWh run first, within two limits:
-//
-//   - Under a cap, GPUs that get jobs keep their full power, unless miners would earn more with it than the jobs do.
-//   - In the hours of a demand charge, a timer stops the miners that do not earn it; see operator_timers.go.
-type operator struct {
-	*base
-	sites     *sites
-	inventory *inventory
-	headroom  *headroom
+// operator describes the board's fleet to package baseline, which runs the hall without Sluice.
+func (b *Board) operator() *baseline.Hall { return b.hallUnder(b.headroom) }
 
-	jobs map[GPUGroup]JobMean // jobMean fills it when it is first needed.
-}
-
-func (b *Board) operator() *operator {
-	return &operator{base: b.base, sites: b.sites, inventory: b.inventory, headroom: b.headroom, jobs: b.terms.rule.Jobs}
-}
-
-// miners are devices of one class that go from rest to their most efficient mode, or from one mode to the next.
-type miners struct {
-	class int
-	count int64
-	watts int64         // watts is what the step adds to each device's draw.
-	net   workload.Rate // net is what it adds to each device's net at the present prices.
-	worth int64         // worth is what a kWh earns before its price.
-}
-
-// onlyMines reports whether the operator counts a class among the miners.
-func (op *operator) onlyMines(c *class) bool {
-	return c.kind != workload.GPU || (op.terms.rule.FixedUses && !c.key.noMine)
-}
-
-// allMiners lists a site's miners, the best first.
-func (op *operator) allMiners(site workload.SiteName, heedBans bool) (list []miners) {
-	for ci := range op.inventory.classes {
-		if c := &op.inventory.classes[ci]; c.site == site && c.priced && op.onlyMines(c) {
-			list = append(list, op.steps(ci, heedBans)...)
-		}
+func (b *Board) hallUnder(caps *headroom) *baseline.Hall {
+	rule := b.terms.rule
+	h := &baseline.Hall{View: b.View, Policy: b.Policy, Now: b.Now, CapsUntil: b.capsUntil(), Classes: b.baselineClasses(), Prices: hallPrices{b},
+		Sites: map[workload.SiteName]baseline.Site{}, SharesPower: rule.SharesPower, GPUTimers: rule.Operator, Jobs: rule.Jobs}
+	for z, limit := range caps.capW {
+		h.Zones = append(h.Zones, baseline.Zone{Parent: b.zones.parent[z], CapW: limit, IdleW: caps.idle[z]})
 	}
-	slices.SortStableFunc(list, func(a, b miners) int { return cmp.Compare(b.worth, a.worth) })
-	return list
+	for name, now := range b.sites.byName { // Each site stands alone.
+		contract := b.terms.contracts[name]
+		s := baseline.Site{Doc: now.doc, Zone: decide.None, Price: now.micro, MiningPrice: now.priceOf(workload.Mining),
+			FixedWatts: undecided(b.inventory.account.site(name)), FullWatts: contract.full, Demands: contract.weighed()}
+		if z, equipped := b.zones.at[zoneKey{site: name}]; equipped {
+			s.Zone = z
+		}
+		if now.doc != nil && now.doc.EnergyQuota != nil {
+			s.QuotaPeriod.From, s.QuotaPeriod.Until, s.QuotaWh = rule.Quota(now.doc, b.Now)
+		}
+		h.Sites[name] = s
+	}
+	return h
 }
 
-// steps lists a class's way from rest to its highest gross.
-func (op *operator) steps(ci int, heedBans bool) (list []miners) {
-	c := &op.inventory.classes[ci]
-	now := op.sites.byName[c.site]
-	device := lookahead.Device{Idle: c.idle.Watts}
-	gross := map[int64]workload.Rate{} // It holds the best gross for each draw.
+func (b *Board) baselineClasses() []baseline.Class {
+	out := make([]baseline.Class, len(b.inventory.classes))
+	for i := range out {
+		c := &b.inventory.classes[i]
+		out[i] = baseline.Class{Site: c.site, Model: c.key.model, Zone: c.key.zone, Devices: int64(len(c.devices)), Idle: c.idle, PUE: c.pue,
+			NodeRise: c.nodeRise, RunsJobs: c.trainable(), OnlyMines: c.kind != workload.GPU || (b.terms.rule.FixedUses && !c.key.noMine)}
+	}
+	return out
+}
+
+// hallPrices implements baseline.Prices.
+type hallPrices struct{ *Board }
+
+func (b hallPrices) Modes(class int, heedBans bool) (modes []market.Money) {
+	c := &b.inventory.classes[class]
 	for _, o := range c.options {
-		price, _, priced := market.HeldYield(op.Policy, o.Coin, op.View.Quotes, op.Now)
-		if !priced || o.ID == c.key.fails || (heedBans && op.sites.banOn(c.site, o.Coin) != "") {
-			continue
-		}
-		m := c.miningMoney(o, price, 0, now.levy)
-		watts := max(m.Watts, c.idle.Watts+1)
-		device.Modes = append(device.Modes, lookahead.Mode{Watts: watts, Gross: int64(m.Net())})
-		gross[watts] = max(gross[watts], m.Gross)
-	}
-	watts, before := c.idle.Watts, -c.idle.Energy
-	for _, u := range device.Uses() {
-		watts += u.Watts
-		net := gross[watts] - market.EnergyRate(watts, now.priceOf(workload.Mining))
-		list = append(list, miners{class: ci, count: int64(len(c.devices)), watts: u.Watts, net: net - before, worth: u.Worth})
-		before = net
-	}
-	return list
-}
-
-// room returns the watts that each zone's cap leaves above the idle draw.
-func (op *operator) room() []int64 {
-	room := slices.Repeat([]int64{lookahead.Unlimited}, len(op.headroom.capW))
-	for z, limit := range op.headroom.capW {
-		if limit >= 0 {
-			room[z] = max(limit-op.headroom.idle[z], 0)
+		price, _, priced := market.HeldYield(b.Policy, o.Coin, b.View.Quotes, b.Now)
+		if c.priced && priced && o.ID != c.key.fails && (!heedBans || b.sites.banOn(c.site, o.Coin) == "") {
+			modes = append(modes, c.miningMoney(o, price, 0, b.sites.byName[c.site].levy))
 		}
 	}
-	return room
+	return modes
 }
 
-// take gives a class as many of some portions of watts as the zones above it have room for, and returns their number.
-func (op *operator) take(room []int64, ci int, portions, watts int64) int64 {
-	zone, parent := op.inventory.classes[ci].key.zone, op.headroom.zones.parent
-	for z := zone; z != decide.None; z = parent[z] {
-		portions = min(portions, room[z]/watts)
-	}
-	for z := zone; z != decide.None; z = parent[z] {
-		room[z] -= portions * watts
-	}
-	return portions
-}
-
-// fit returns the miners of a list that have room, and that together add at most limit watts.
-func (op *operator) fit(list []miners, room []int64, limit int64) []miners {
-	list, room = slices.Clone(list), slices.Clone(room)
-	reached := map[int]int64{} // It counts the devices of each class that took its last step.
-	for i := range list {
-		m := &list[i]
-		if n, stepped := reached[m.class]; stepped {
-			m.count = min(m.count, n)
+func (b hallPrices) Day(site workload.SiteName, begin, midnight workload.Instant) *lookahead.Future {
+	day := b.withoutOffers(b.Now).newForecaster(site).futureUntil(midnight, true)
+	// A forecast gives its first hour the present price, so this one begins an hour early.
+	in := b.withoutOffers(begin - workload.HourMillis)
+	at := in.Now
+	for _, s := range in.newForecaster(site).futureUntil(b.Now, true).Spans {
+		if at >= begin {
+			day.Add(s)
 		}
-		m.count = op.take(room, m.class, min(m.count, limit/m.watts), m.watts)
-		limit -= m.count * m.watts
-		reached[m.class] = m.count
+		at += workload.Instant(s.Seconds * 1000)
 	}
-	return list
+	return day
 }
 
-func netOf(list []miners) (net workload.Rate) {
-	for _, m := range list {
-		net += workload.Rate(m.count) * max(m.net, 0)
-	}
-	return net
+func (b hallPrices) Period(site workload.SiteName, period workload.Window) *lookahead.Future {
+	ahead := b.newForecaster(site)
+	ahead.base = b.withoutOffers(period.From)
+	return ahead.futureUntil(period.Until, true)
 }
 
-// plugged returns the miners that the caps have room for, and whether some gave way to the GPUs' full power.
-func (op *operator) plugged(site workload.SiteName, list []miners, room []int64) (_ []miners, gaveWay bool) {
-	all := op.fit(list, room, lookahead.Unlimited)
-	beside := func(gpus []gpuLoad) []miners {
-		left := slices.Clone(room)
-		for _, g := range gpus {
-			op.take(left, g.class, g.fullWatts, 1)
-		}
-		return op.fit(list, left, lookahead.Unlimited)
-	}
-	if op.terms.rule.SharesPower || slices.Equal(beside(op.gpus(site)), all) { // The second test saves reading the jobs.
-		return all, false
-	}
-	gpus, sum := op.gpusWithJobs(site)
-	fewer := beside(gpus)
-	if slices.Equal(fewer, all) || netOf(all)-netOf(fewer) > sum.net {
-		return all, false
-	}
-	return fewer, true
+// withoutOffers returns a copy that stands at another instant and ignores the grid's offers.
+func (b base) withoutOffers(now workload.Instant) *base {
+	b.Now = now
+	b.terms.rule.IgnoresOffers = true
+	return &b
 }
 
 // limitMiners returns the headroom with caps for the miners that are plugged in, and the problem's zones with caps for
-// those that run now. Under the operator's rule each model of miners has zones of its own.
-func (op *operator) limitMiners() (*headroom, []decide.Zone) {
-	plugged, running := slices.Clone(op.headroom.capW), slices.Clone(op.headroom.capW)
-	room := op.room()
-	for site := range op.sites.byName { // Sites share no zone, so order does not matter.
-		list, gaveWay := op.plugged(site, op.allMiners(site, true), room)
-		if gaveWay {
-			op.setCaps(plugged, list)
-			op.setCaps(running, list)
-		}
-		if limit := op.timerNow(site, op.terms.rule.timers[site].limits); limit != lookahead.Unlimited {
-			op.setCaps(running, op.fit(list, room, limit))
-		}
-	}
-	return op.headroom.withCaps(plugged), op.headroom.withCaps(running).problemZones(op.sites)
+// those that run now.
+func (b *Board) limitMiners() (*headroom, []decide.Zone) {
+	plugged, running := b.operator().Caps(b.terms.rule.timers)
+	return b.headroom.withCaps(plugged), b.headroom.withCaps(running).problemZones(b.sites)
 }
 
-func (op *operator) setCaps(capW []int64, list []miners) {
-	for _, m := range list {
-		zone := op.inventory.classes[m.class].key.zone
-		capW[zone] = op.headroom.idle[zone]
+// timerNow returns the lowest limit among the charges that count now, or before the draw could fall.
+func (b *base) timerNow(site workload.SiteName, limits baseline.Limits) int64 {
+	return limits.Lowest(b.terms.contracts[site].weighed(), b.Now, b.capsUntil())
+}
+
+// timerStops reports whether the operator's timer keeps a class of GPUs from mining between jobs.
+func (b *base) timerStops(c *class) bool {
+	return b.timerNow(c.site, b.terms.rule.timers[c.site].GPUs[c.key.model]) == 0
+}
+
+// timerLines returns the operator's limits as lines of a site's whole draw.
+func (b *base) timerLines(site workload.SiteName, limits baseline.Limits, floor int64) []lookahead.Charge {
+	return limits.Lines(b.terms.contracts[site].weighed(), floor)
+}
+
+// WithTimers returns the rule with new timers for each site that has a new billing period or a new demand charge. A
+// replay calls it before every round.
+func (r Rule) WithTimers(v *state.View, now, wall workload.Instant) Rule {
+	if !r.Operator {
+		return r
 	}
-	for _, m := range list {
-		capW[op.inventory.classes[m.class].key.zone] += m.count * m.watts
+	var hall *baseline.Hall
+	all := map[workload.SiteName]baseline.Timers{}
+	maps.Copy(all, r.timers)
+	in := base{View: v, Policy: v.Effective(), Now: now}
+	for site, contract := range in.siteContracts() { // Each site stands alone.
+		if !all[site].Outdated(contract.weighed(), now) {
+			continue
+		}
+		if hall == nil {
+			b := r.Compose(nil, v, now, wall)
+			hall = b.hallUnder(newHeadroom(b.zones, b.inventory)) // The board's own headroom has the caps of limitMiners.
+		}
+		all[site] = hall.NewTimers(site, hall.Sites[site].FixedWatts)
 	}
+	r.timers = all
+	return r
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/baseline"
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/test/expect"
@@ -50,14 +51,14 @@ func TestTheOperatorRunsTheMostEfficientStepsFirst(t *testing.T) {
 	w.node("n2", "north", "a2", 2)
 	w.node("s1", "south", "a1", 1)
 	op := w.composed().operator()
-	list := op.allMiners("north", false)
-	expect.Equal(t, "steps", list, []miners{
-		{class: 1, count: 2, watts: 1000, net: 50_000, worth: 100_000},
-		{class: 0, count: 1, watts: 2980, net: 51_000, worth: 200_000_000 / 2980},
-		{class: 1, count: 2, watts: 500, net: 5000, worth: 60_000},
+	list := op.AllMiners("north", false)
+	expect.Equal(t, "steps", list, []baseline.Miners{
+		{Class: 1, Count: 2, Watts: 1000, Net: 50_000, Worth: 100_000},
+		{Class: 0, Count: 1, Watts: 2980, Net: 51_000, Worth: 200_000_000 / 2980},
+		{Class: 1, Count: 2, Watts: 500, Net: 5000, Worth: 60_000},
 	})
 	for watts, want := range map[int64]workload.Rate{999: 0, 1999: 55_000, 4980: 151_000} {
-		expect.Equal(t, fmt.Sprint("net within ", watts), netOf(op.fit(list, op.room(), watts)), want)
+		expect.Equal(t, fmt.Sprint("net within ", watts), baseline.NetOf(op.Fit(list, op.Room(), watts)), want)
 	}
 }
 
@@ -65,7 +66,7 @@ func TestTheOperatorUnplugsAMinerForGPUsThatGetJobs(t *testing.T) {
 	w := newWorld(t, curtail("6400W"))
 	w.node("a1", "north", "a1", 2)
 	w.node("n1", "north", "g1", 4)
-	jobs := map[GPUGroup]JobMean{{"north", "g1"}: {MicroGPUs: 1e6, Bids: 1e6}}
+	jobs := map[baseline.GPUGroup]baseline.JobMean{{Site: "north", Model: "g1"}: {MicroGPUs: 1e6, Bids: 1e6}}
 	for shares, want := range map[bool]int64{false: 3000 + 20, true: decide.None} {
 		b := w.boardByRule(Rule{Operator: true, SharesPower: shares, Jobs: jobs})
 		z := b.zones.at[zoneKey{site: "north", miners: "a1"}]
@@ -77,8 +78,8 @@ func TestTheOperatorUnplugsAMinerForGPUsThatGetJobs(t *testing.T) {
 func TestTheOperatorCountsOnlyDedicatedGPUsAsMiners(t *testing.T) {
 	w := twoMiningNodes(t)
 	b := w.boardByRule(Rule{Operator: true, FixedUses: true, MiningGPUs: map[workload.DeviceID]bool{"n1/0": true}})
-	expect.Equal(t, "the miners' net above rest", netOf(b.operator().allMiners("north", true)), 16_000)
-	expect.Equal(t, "GPUs for jobs", b.operator().gpus("north"), []gpuLoad{{class: 1, fullWatts: 3 * 280}})
+	expect.Equal(t, "the miners' net above rest", baseline.NetOf(b.operator().AllMiners("north", true)), 16_000)
+	expect.Equal(t, "GPUs for jobs", b.operator().GPUs("north"), []baseline.GPULoad{{Class: 1, FullWatts: 3 * 280}})
 	expect.Equal(t, "the miner's zone", b.zones.list[b.zones.of(w.s.Devices.At("n1/0"))].key.miners, "g1")
 	expect.Equal(t, "its neighbour's zone", b.zones.list[b.zones.of(w.s.Devices.At("n1/1"))].key.miners, "")
 }

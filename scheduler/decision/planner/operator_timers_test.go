@@ -1,10 +1,10 @@
 package planner
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/baseline"
 	"github.com/sluice-project/sluice/scheduler/decision/lookahead"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/test/expect"
@@ -31,9 +31,9 @@ func TestATimerStopsTheMinersThatDoNotEarnTheirCharge(t *testing.T) {
 		w.node("n1", "north", "g1", 1)
 		rule := Rule{Operator: true, Myopic: true}.WithTimers(w.s.View(), w.at, w.at)
 		b := w.boardByRule(rule)
-		expect.Equal(t, c.name+": ASICs run", b.timerNow("north", rule.timers["north"].limits) > 0, c.asics)
+		expect.Equal(t, c.name+": ASICs run", b.timerNow("north", rule.timers["north"].Limits) > 0, c.asics)
 		expect.Equal(t, c.name+": GPUs mine", !b.timerStops(&b.inventory.classes[1]), c.gpus)
-		expect.Equal(t, "models of GPUs", len(rule.timers["north"].gpus), 1)
+		expect.Equal(t, "models of GPUs", len(rule.timers["north"].GPUs), 1)
 	}
 }
 
@@ -43,21 +43,21 @@ func TestTimersStayUntilANewPeriodOrCharge(t *testing.T) {
 	expect.Equal(t, "the leader's timers", Rule{}.WithTimers(w.s.View(), w.at, w.at).timers, nil)
 	rule := Rule{Operator: true, Myopic: true}.WithTimers(w.s.View(), w.at, w.at)
 	old := rule.timers["north"]
-	expect.Equal(t, "lines", w.boardByRule(rule).timerLines("north", old.limits, 20), []lookahead.Charge{{Line: 20}})
+	expect.Equal(t, "lines", w.boardByRule(rule).timerLines("north", old.Limits, 20), []lookahead.Charge{{Line: 20}})
 	expect.Equal(t, "lines without timers", w.boardByRule(rule).timerLines("north", nil, 20), nil)
-	renewed := func(at workload.Instant) timers { return rule.WithTimers(w.s.View(), at, at).timers["north"] }
+	renewed := func(at workload.Instant) baseline.Timers { return rule.WithTimers(w.s.View(), at, at).timers["north"] }
 
 	w.set(peakDoc("1"))
 	expect.Equal(t, "after a new price", renewed(w.at), old)
-	expect.Equal(t, "renewed with the month", renewed(billingMonthEnd).until > billingMonthEnd, true)
+	expect.Equal(t, "renewed with the month", renewed(billingMonthEnd).Until > billingMonthEnd, true)
 	w.set(peakDoc("1") + "charges: [{price: 1 USD/kW, peak: 30m}]")
-	expect.Equal(t, "limits after a new charge", len(renewed(w.at).limits), 2)
+	expect.Equal(t, "limits after a new charge", len(renewed(w.at).Limits), 2)
 }
 
 func TestTimersWithoutMinersLastAnHour(t *testing.T) {
 	w := newBilledWorld(t, peakDoc("5"))
 	until := func() workload.Instant {
-		return Rule{Operator: true, Myopic: true}.WithTimers(w.s.View(), w.at, w.at).timers["north"].until
+		return Rule{Operator: true, Myopic: true}.WithTimers(w.s.View(), w.at, w.at).timers["north"].Until
 	}
 	expect.Equal(t, "without devices", until(), start.Add(time.Hour))
 	w.node("n1", "north", "g2", 1)
@@ -66,16 +66,9 @@ func TestTimersWithoutMinersLastAnHour(t *testing.T) {
 	expect.Equal(t, "without its pool", until(), start.Add(time.Hour))
 }
 
-func TestATimersLimitRoundsUpToWholeMiners(t *testing.T) {
-	list := []miners{{count: 2, watts: 100}, {count: 2, watts: 300}}
-	for watts, want := range map[int64]int64{50: 50, 51: 100, 200: 200, 201: 500, 801: 801} {
-		expect.Equal(t, fmt.Sprint(watts, " W with 50 W free"), roundUpToMiners(list, watts, 50), want)
-	}
-}
-
 func TestADailyChargeFallsDueOnEachDayOfAPeriod(t *testing.T) {
 	w := newBilledWorld(t, "{kind: Tariff, name: flat, currency: USD, charges: [{price: 0.05 USD/kWh}, {price: 2 USD/kW, per: day}]}")
-	got := w.composed().terms.contracts["north"].chargesOver(workload.Window{From: start, Until: start.Add(72 * time.Hour)}, 500)
+	got := w.composed().operator().Sites["north"].ChargesOver(workload.Window{From: start, Until: start.Add(72 * time.Hour)}, 500)
 	expect.Equal(t, "three days", got, []lookahead.Charge{{MicroPerKW: 6e6}})
 }
 
@@ -96,6 +89,6 @@ func TestATimerHeedsTheWrittenCapButNoPassingCall(t *testing.T) {
 		}
 		w.node("a1", "north", "a1", 2)
 		rule := Rule{Operator: true, Myopic: true}.WithTimers(w.s.View(), w.at, w.at)
-		expect.Equal(t, name, w.boardByRule(rule).timerNow("north", rule.timers["north"].limits) == 0, c.limited)
+		expect.Equal(t, name, w.boardByRule(rule).timerNow("north", rule.timers["north"].Limits) == 0, c.limited)
 	}
 }

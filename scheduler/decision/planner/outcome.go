@@ -32,7 +32,7 @@ func (r *Round) reliefPay() workload.Rate {
 	for i := range r.Placed.Uses {
 		watts[b.Inventory.Devices[i].Class] += r.watts(i)
 	}
-	return b.energy.undrawn(func(class int) int64 { return watts[class] })
+	return b.energy.undrawn(watts)
 }
 
 // CostOf is what the second plan costs against the first.

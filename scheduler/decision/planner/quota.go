@@ -85,7 +85,7 @@ func (eb *energyBuilder) quota(name workload.SiteName, site *config.Site) Quota 
 		q.LimitW = over(max(q.LeftWh-promised, 0), rest)
 	case sees:
 		demand, bursts := eb.demand(name, until)
-		worth := ahead.quota.Quota(demand, spare, eb.timerLines(name, eb.terms.rule.timers[name].limits, floor))
+		worth := ahead.quota.Quota(demand, spare, eb.timerLines(name, eb.terms.rule.timers[name].Limits, floor))
 		if worth.Price > 0 && eb.demandCharges(name) != nil { // Less is drawn below the lines.
 			worth = ahead.quota.Quota(demand, spare, eb.payingLines(name, demand, worth.Price))
 		}

@@ -115,7 +115,7 @@ func (e *energy) relieved() int64 {
 
 // undrawn is what the offers now open would pay if the devices of each class drew
 // so much together.
-func (e *energy) undrawn(watts func(class int) int64) workload.Rate {
+func (e *energy) undrawn(watts []int64) workload.Rate {
 	left := map[workload.SiteName]int64{}
 	for name, s := range e.sites.byName { // each alone: order does not matter
 		if s.offer.micro > 0 {
@@ -124,7 +124,7 @@ func (e *energy) undrawn(watts func(class int) int64) workload.Rate {
 	}
 	for i, c := range e.inventory.classes {
 		if _, ok := left[c.site]; ok {
-			left[c.site] -= watts(i)
+			left[c.site] -= watts[i]
 		}
 	}
 	sum := workload.Rate(0)

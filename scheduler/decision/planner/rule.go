@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"github.com/sluice-project/sluice/scheduler/decision/baseline"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -27,11 +28,11 @@ type Rule struct {
 	// IgnoresPeaks and IgnoresOffers decide as if the site had no demand charge, and no offer from the grid. The
 	// books count both all the same.
 	IgnoresPeaks, IgnoresOffers bool
-	// Operator limits miners as the hall without Sluice does; see operator.go. With SharesPower they may use the power
+	// Operator limits miners as the hall without Sluice does; see package baseline. With SharesPower they may use the power
 	// of idle GPUs.
 	Operator, SharesPower bool
 	// Jobs is the load that the operator expects. If it is nil, the jobs of the last week stand in.
-	Jobs map[GPUGroup]JobMean
+	Jobs map[baseline.GPUGroup]baseline.JobMean
 	// Batched says that a round stands for several, so it asks about one more job for each free GPU.
 	Batched bool
 	// Yields is hindsight: what the fleet's mining earns in each hour, in any unit.
@@ -40,7 +41,7 @@ type Rule struct {
 	From, Until workload.Instant
 
 	budgets map[workload.SiteName]dailyBudget
-	timers  map[workload.SiteName]timers
+	timers  map[workload.SiteName]baseline.Timers
 }
 
 // Compose builds the problem under the rule. An earlier round, which may be nil, saves time and changes no result.
