@@ -3,7 +3,6 @@ package planner
 import (
 	"slices"
 
-	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -54,12 +53,7 @@ func (m *mining) measuring() bool {
 
 // trialOf returns a cell of a class that is on trial, or None.
 func (m *mining) trialOf(class int) int {
-	for i, c := range m.cells {
-		if c.class == class && c.option.Trial && !c.banned {
-			return i
-		}
-	}
-	return decide.None
+	return slices.IndexFunc(m.cells, func(c cell) bool { return c.class == class && c.option.Trial && !c.banned })
 }
 
 // measures reports whether mining an option still teaches Sluice a figure.

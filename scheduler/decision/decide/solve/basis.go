@@ -75,10 +75,7 @@ func (b *relaxBasis) carry(in *instance, s *stored, cell, job, row, place, kind 
 		if m == nil {
 			return x
 		}
-		out := make([]lp.Place, n)
-		for i := range out {
-			out[i] = lp.Basic
-		}
+		out := slices.Repeat([]lp.Place{lp.Basic}, n)
 		for i, v := range x {
 			if m[i] != decide.None {
 				out[m[i]] = v

@@ -229,17 +229,10 @@ func (in *instance) compileRows() {
 }
 
 func insertSorted(s []int, v int) []int {
-	for i, x := range s {
-		if x == v {
-			return s
-		}
-		if x > v {
-			s = append(s[:i+1], s[i:]...)
-			s[i] = v
-			return s
-		}
+	if at, found := slices.BinarySearch(s, v); !found {
+		return slices.Insert(s, at, v)
 	}
-	return append(s, v)
+	return s
 }
 
 // inScope: an empty list does not restrict; device measures see trainable

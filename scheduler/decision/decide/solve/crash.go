@@ -1,6 +1,8 @@
 package solve
 
 import (
+	"slices"
+
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/lp"
 )
@@ -35,7 +37,7 @@ func (x *relaxation) crash(s *state) {
 		}
 		at, most := decide.None, int64(0)
 		for c := range p.Classes {
-			if k := spare[c]; k != decide.None && seen(in.above[c], z) && in.cellW[k] > cap-s.usedW[z] && s.count[k] > most {
+			if k := spare[c]; k != decide.None && slices.Contains(in.above[c], z) && in.cellW[k] > cap-s.usedW[z] && s.count[k] > most {
 				at, most = k, s.count[k]
 			}
 		}

@@ -1,6 +1,10 @@
 package solve
 
-import "github.com/sluice-project/sluice/scheduler/decision/decide"
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+)
 
 // Code is the reason in one line of an Explanation.
 type Code string
@@ -268,12 +272,7 @@ func (x *explainer) job(j, class int) {
 
 // rank orders refusals by how close the job came.
 func rank(c Code) int {
-	for i, x := range []Code{CodeEligibility, CodeNoFit, CodePrice, CodeStable, CodeQuota, CodeIntegrality, CodeHeld} {
-		if c == x {
-			return i
-		}
-	}
-	return -1
+	return slices.Index([]Code{CodeEligibility, CodeNoFit, CodePrice, CodeStable, CodeQuota, CodeIntegrality, CodeHeld}, c)
 }
 
 // offerLine is an offer's ledger at the posted prices.

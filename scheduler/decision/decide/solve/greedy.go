@@ -197,7 +197,7 @@ func (s *state) fillFloors() {
 			var list []entry
 			mines := in.bestMining()
 			for f, o := range p.Offers {
-				if s.offer[o.Job] == decide.None && in.usable[f] && seen(in.rowsOf(f), r) && in.offerRow(r, f) > 0 {
+				if s.offer[o.Job] == decide.None && in.usable[f] && slices.Contains(in.rowsOf(f), r) && in.offerRow(r, f) > 0 {
 					// The loss is against what the devices would mine.
 					loss := float64(in.value[f])
 					for seg := range in.segmentsOf(f) {
@@ -229,13 +229,4 @@ func (in *instance) bestMining() []int64 {
 		}
 	}
 	return best
-}
-
-func seen(list []int, x int) bool {
-	for _, y := range list {
-		if x == y {
-			return true
-		}
-	}
-	return false
 }

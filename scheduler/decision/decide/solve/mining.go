@@ -191,7 +191,7 @@ func (s *state) mendRow(r int) bool {
 	bestA, bestB, bestLoss := park, park, 0.0
 	var bestN, bestGain int64
 	for c := range in.p.Classes {
-		if in.rows[r].coin == decide.None && !seen(in.scope[c], r) {
+		if in.rows[r].coin == decide.None && !slices.Contains(in.scope[c], r) {
 			continue
 		}
 		for _, from := range in.uses[c] {

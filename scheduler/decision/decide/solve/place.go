@@ -21,10 +21,7 @@ import (
 // gives the same placement. cur may be empty (everything parked).
 func Place(inv decide.Inventory, cur decide.Placement, p *decide.Problem, pl decide.Plan) (decide.Placement, []decide.Move) {
 	if len(pl.Cells) != len(p.Mining) || len(pl.Jobs) != len(p.Jobs) {
-		pl = decide.Plan{Cells: make([]decide.CellPlan, len(p.Mining)), Jobs: make([]int, len(p.Jobs))}
-		for j := range pl.Jobs {
-			pl.Jobs[j] = decide.None
-		}
+		pl = decide.Plan{Cells: make([]decide.CellPlan, len(p.Mining)), Jobs: slices.Repeat([]int{decide.None}, len(p.Jobs))}
 	}
 	a := newPlacer(inv, cur, p, pl)
 	a.dwell()

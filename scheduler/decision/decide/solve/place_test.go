@@ -2,6 +2,7 @@ package solve
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
@@ -50,7 +51,7 @@ func checkPlacement(t *testing.T, p *decide.Problem, inv decide.Inventory, cur, 
 			if o.PerNode > 0 && n != o.PerNode {
 				t.Fatalf("job %d has %d devices on node %d, wants %d", j, n, node, o.PerNode)
 			}
-			if p.Jobs[j].Current != f && j < len(inv.Local) && inv.Local[j] != nil && !seen(inv.Local[j], node) {
+			if p.Jobs[j].Current != f && j < len(inv.Local) && inv.Local[j] != nil && !slices.Contains(inv.Local[j], node) {
 				t.Fatalf("job %d is on node %d without its checkpoint", j, node)
 			}
 		}

@@ -79,10 +79,7 @@ func newRelaxation(in *instance, g *pricer) *relaxation {
 	if x.coinN > 0 {
 		x.base += x.coinN + 1
 	}
-	x.rowAt = make([]lp.Place, x.base)
-	for i := range x.rowAt {
-		x.rowAt[i] = lp.Basic
-	}
+	x.rowAt = slices.Repeat([]lp.Place{lp.Basic}, x.base)
 	for j := range x.jobAt {
 		x.jobAt[j] = lp.Basic
 	}

@@ -1,6 +1,10 @@
 package solve
 
-import "github.com/sluice-project/sluice/scheduler/decision/decide"
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+)
 
 // Rows of the kinds share, amount, power, cash and preemptions have coefficients of
 // their own per cell and offer. They stand in the scope of their classes like
@@ -88,7 +92,7 @@ func (in *instance) specialCell(r, k int) int64 {
 		}
 	case decide.RowCash:
 		var got int64
-		if seen(pr.Coins, m.Coin) {
+		if slices.Contains(pr.Coins, m.Coin) {
 			got = m.GrossMicroPerHour * (decide.PPM - m.HaircutPPM)
 		}
 		return got - energyUnit*in.cellW[k]*in.tariff(m.Class)
@@ -168,7 +172,7 @@ func (in *instance) shareOf(s *state, r int, all bool) int64 {
 	var sum int64
 	if all && pr.Measure == decide.MeasureOwned {
 		for c := range p.Classes {
-			if seen(in.scope[c], r) {
+			if slices.Contains(in.scope[c], r) {
 				sum += p.Classes[c].Devices
 			}
 		}
@@ -176,7 +180,7 @@ func (in *instance) shareOf(s *state, r int, all bool) int64 {
 	}
 	for k, n := range s.count {
 		m := &p.Mining[k]
-		if n == 0 || !seen(in.scope[m.Class], r) || !all && pr.Part != decide.PartMining && (pr.Part != decide.PartCoin || pr.Coin != m.Coin) {
+		if n == 0 || !slices.Contains(in.scope[m.Class], r) || !all && pr.Part != decide.PartMining && (pr.Part != decide.PartCoin || pr.Coin != m.Coin) {
 			continue
 		}
 		switch pr.Measure {
@@ -193,7 +197,7 @@ func (in *instance) shareOf(s *state, r int, all bool) int64 {
 			continue
 		}
 		for seg := range in.segmentsOf(f) {
-			if o := in.segment(seg); seen(in.scope[o.Class], r) {
+			if o := in.segment(seg); slices.Contains(in.scope[o.Class], r) {
 				sum += pr.Measure.Pick(o.Width, o.WattsMeter, o.NetMicroPerHour)
 			}
 		}

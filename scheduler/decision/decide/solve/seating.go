@@ -230,10 +230,5 @@ func (h *seating) leaves(j int) int64 {
 
 // powered tells whether the jobs under the caps above a class keep them.
 func (h *seating) powered(c int) bool {
-	for _, z := range h.in.above[c] {
-		if h.watts[z] > h.in.capZ[z] {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(h.in.above[c], func(z int) bool { return h.watts[z] > h.in.capZ[z] })
 }

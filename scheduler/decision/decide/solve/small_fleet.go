@@ -83,7 +83,7 @@ func newShortBound(in *instance, jobs []int) *shortBound {
 func newRowYield(in *instance, r int, jobs []int) rowYield {
 	y := rowYield{row: r, mining: make([]classYield, len(in.p.Classes)), laterJobs: make([]int64, len(jobs)+1)}
 	for k, m := range in.p.Mining {
-		if in.limit[k] > 0 && (in.rows[r].coin != decide.None || seen(in.scope[m.Class], r)) {
+		if in.limit[k] > 0 && (in.rows[r].coin != decide.None || slices.Contains(in.scope[m.Class], r)) {
 			y.mining[m.Class].include(in.cellRow(r, k), 1, in.cellW[k])
 			y.step = gcd(y.step, in.cellRow(r, k))
 		}
@@ -92,13 +92,13 @@ func newRowYield(in *instance, r int, jobs []int) rowYield {
 	for i, j := range slices.Backward(jobs) {
 		var best int64
 		for f := in.offLo[j]; f < in.offLo[j+1]; f++ {
-			if !in.usable[f] || !seen(in.rowsOf(f), r) {
+			if !in.usable[f] || !slices.Contains(in.rowsOf(f), r) {
 				continue
 			}
 			best = max(best, in.offerRow(r, f))
 			y.step = gcd(y.step, in.offerRow(r, f))
 			for seg := range in.segmentsOf(f) {
-				if o := in.segment(seg); seen(in.scope[o.Class], r) {
+				if o := in.segment(seg); slices.Contains(in.scope[o.Class], r) {
 					y.all[o.Class].include(in.offerRow(r, seg), o.Width, in.offW[seg])
 				}
 			}

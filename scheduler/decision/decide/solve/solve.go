@@ -1,6 +1,10 @@
 package solve
 
-import "github.com/sluice-project/sluice/scheduler/decision/decide"
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+)
 
 // Default budgets; a zero field of Budget takes these.
 const (
@@ -136,10 +140,5 @@ func fresh(in *instance, w *start, b decide.Budget) (decide.Result, *Warm) {
 }
 
 func anyPositive(xs []int64) bool {
-	for _, x := range xs {
-		if x > 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(xs, func(x int64) bool { return x > 0 })
 }

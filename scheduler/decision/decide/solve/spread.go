@@ -153,7 +153,7 @@ func (s *state) leavesFloor(from, to int) bool {
 	in := s.in
 	for _, r := range in.rowsOf(from) {
 		now := s.act[r]
-		if seen(in.rowsOf(to), r) {
+		if slices.Contains(in.rowsOf(to), r) {
 			now += in.offerRow(r, to)
 		}
 		if now < 0 && now < s.act[r]+in.offerRow(r, from) {

@@ -2,6 +2,7 @@ package solve
 
 import (
 	"math/bits"
+	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 )
@@ -97,7 +98,7 @@ func (in *instance) stronger(s *state, d *decide.Duals, r int) int {
 			continue
 		}
 		for c := range in.scope {
-			if (seen(in.scope[c], q) || in.rows[q].coin != decide.None) && (seen(in.scope[c], r) || in.rows[r].coin != decide.None) {
+			if (slices.Contains(in.scope[c], q) || in.rows[q].coin != decide.None) && (slices.Contains(in.scope[c], r) || in.rows[r].coin != decide.None) {
 				return q
 			}
 		}
@@ -123,7 +124,7 @@ func (in *instance) rowBase(s *state, r int) int64 {
 		return sum
 	}
 	for c := range p.Classes {
-		if pr.Measure == decide.MeasureOwned || !seen(in.scope[c], r) {
+		if pr.Measure == decide.MeasureOwned || !slices.Contains(in.scope[c], r) {
 			continue
 		}
 		for k := in.cellLo[c]; k < in.cellLo[c+1]; k++ {
@@ -136,7 +137,7 @@ func (in *instance) rowBase(s *state, r int) int64 {
 	}
 	if pr.Kind == decide.RowAIShare && pr.Measure == decide.MeasureOwned {
 		for c := range p.Classes {
-			if seen(in.scope[c], r) {
+			if slices.Contains(in.scope[c], r) {
 				sum += p.Classes[c].Devices
 			}
 		}
@@ -163,7 +164,7 @@ func (in *instance) rowPart(s *state, r int) int64 {
 		return s.gross[pr.Coin]
 	}
 	for c, runs := range s.runs {
-		if !seen(in.scope[c], r) {
+		if !slices.Contains(in.scope[c], r) {
 			continue
 		}
 		for _, f := range runs {
@@ -200,7 +201,7 @@ func (in *instance) bestShare(r int) int64 {
 	}
 	if pr.Measure != decide.MeasureOwned {
 		for f := range p.Offers {
-			if in.usable[f] && seen(in.rowsOf(f), r) {
+			if in.usable[f] && slices.Contains(in.rowsOf(f), r) {
 				return decide.PPM
 			}
 		}
@@ -208,7 +209,7 @@ func (in *instance) bestShare(r int) int64 {
 	}
 	var owned int64
 	for c := range p.Classes {
-		if seen(in.scope[c], r) {
+		if slices.Contains(in.scope[c], r) {
 			owned += p.Classes[c].Devices
 		}
 	}

@@ -1,6 +1,10 @@
 package solve
 
-import "github.com/sluice-project/sluice/scheduler/decision/decide"
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+)
 
 // maxForFloor bounds what jobs can add to floor r, by class size or by job and tenant, whichever is less. Locked
 // mining in scope counts against it. The first call computes all rows together, because each needs to see every
@@ -77,7 +81,7 @@ func (in *instance) floors() (all []*floorBound, seeing [][]*floorBound) {
 			classTop: make([]int64, len(p.Classes)), byTenant: make([]int64, p.Tenants), perDevice: make([]int64, p.Tenants)}
 		whole := int64(0)
 		for c := range p.Classes {
-			if seen(in.scope[c], r) {
+			if slices.Contains(in.scope[c], r) {
 				seeing[c] = append(seeing[c], m)
 				whole += decide.PPM * p.Classes[c].Devices
 			}

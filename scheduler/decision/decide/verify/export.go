@@ -46,10 +46,7 @@ func Export(p *decide.Problem, r *decide.Result) (*Program, error) {
 	if err := Verify(p, r); err != nil {
 		return nil, err
 	}
-	nothing := decide.Plan{Cells: make([]decide.CellPlan, len(p.Mining)), Jobs: make([]int, len(p.Jobs))}
-	for j := range nothing.Jobs {
-		nothing.Jobs[j] = decide.None
-	}
+	nothing := decide.Plan{Cells: make([]decide.CellPlan, len(p.Mining)), Jobs: slices.Repeat([]int{decide.None}, len(p.Jobs))}
 	a, err := newAudit(p, &nothing)
 	if err != nil {
 		return nil, err
@@ -142,10 +139,7 @@ func (x *exporter) limits() {
 // watts, of revenue in whole units of money.
 func (x *exporter) soft(tiers []decide.TierProof) {
 	p := x.p
-	x.coin = make([]int, p.Coins)
-	for m := range x.coin {
-		x.coin[m] = decide.None
-	}
+	x.coin = slices.Repeat([]int{decide.None}, p.Coins)
 	total := decide.None
 	for r, row := range p.Rows {
 		name := fmt.Sprintf("row_%d", r)
