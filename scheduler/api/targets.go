@@ -77,7 +77,8 @@ func targetStatuses(list []planner.Target, set *config.Set) []*sluicev1.TargetSt
 			BestPpm: int64(t.Best), Limits: t.Limits, From: string(t.From),
 			Count: targets.Reached(t), Goal: targets.Goal(t.Terms.Bounds, t.Terms.Per), Per: t.Terms.Per}
 		if d, ok := set.Get(config.Key{Kind: config.KindTarget, Name: t.Name}); ok {
-			out[i].Measure, out[i].Of, out[i].Scope, out[i].Tier = string(d.Target.Measure), string(cmp.Or(d.Target.Of, config.OfOwned)), scopeText(d.Target.Scope), int32(targetspec.Tier(d.Target))
+			out[i].Measure, out[i].Of, out[i].Scope = string(d.Target.Measure), string(cmp.Or(d.Target.Of, config.OfOwned)), scopeText(d.Target.Scope)
+			out[i].Tier = int32(targetspec.Tier(d.Target))
 		}
 	}
 	return out

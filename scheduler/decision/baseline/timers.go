@@ -62,8 +62,8 @@ func (t Timers) Outdated(demands []tariff.Demand, now workload.Instant) bool {
 }
 
 // NewTimers weighs a site's miners against its demand charges, over the longest billing period and at today's
-// hashprice. fixed is the draw outside the decision, in watts.
-func (h *Hall) NewTimers(site workload.SiteName, fixed int64) Timers {
+// hashprice.
+func (h *Hall) NewTimers(site workload.SiteName) Timers {
 	s := h.Sites[site]
 	demands, doc, root := s.Demands, s.Doc, s.Zone
 	if len(demands) == 0 || root == decide.None {
@@ -73,7 +73,7 @@ func (h *Hall) NewTimers(site workload.SiteName, fixed int64) Timers {
 	period.From = max(period.From, market.HourOf(h.Now)-market.CurvePast)
 	hours := h.Prices.Period(site, period).Outcomes()
 
-	idle := fixed + h.Zones[root].IdleW
+	idle := s.FixedWatts + h.Zones[root].IdleW
 	_, jobs := h.GPUsWithJobs(site)
 	charges := s.ChargesOver(period, idle+jobs.FullWatts)
 	limitsOf := func(list []Miners, quotaWh int64) Limits {

@@ -46,7 +46,6 @@ func (u Usage) SiteWatts(site workload.SiteName) (watts int64) {
 // Meter is what a running cluster knows of a site's present periods.
 type Meter struct {
 	Charged, HasQuota bool
-	FixedWatts        int64 // FixedWatts is what a demand charge counts beside the classes.
 	LeftWh            int64 // LeftWh is what Sluice has left of the quota.
 }
 
@@ -74,7 +73,7 @@ func (h *Hall) addSiteMiners(u *Usage, site workload.SiteName, meter Meter, list
 	floor, room := u.SiteWatts(site), h.Room()
 	var limits Limits
 	if meter.Charged && len(list) > 0 {
-		limits = h.NewTimers(site, meter.FixedWatts).Limits
+		limits = h.NewTimers(site).Limits
 	}
 	quota, lowest := h.BudgetToday(site, meter, list, limits, floor)
 	for m, tenths := range withinBudget(h.Fit(list, room, h.limitNow(site, limits)), quota, h.Sites[site].Price) {
@@ -82,7 +81,7 @@ func (h *Hall) addSiteMiners(u *Usage, site workload.SiteName, meter Meter, list
 		u.Watts[m.Class] += tenths * m.Watts / tenthsPerDevice
 	}
 	return func(d *tariff.Demand) int64 {
-		highest := floor + meter.FixedWatts
+		highest := floor + h.Sites[site].FixedWatts
 		for m, tenths := range withinBudget(h.Fit(list, room, limits.of(d)), quota, lowest) {
 			highest += tenths * m.Watts / tenthsPerDevice
 		}

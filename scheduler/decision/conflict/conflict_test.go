@@ -76,7 +76,7 @@ func TestDeviceGroupsHaveTheRangeOfTheirDraws(t *testing.T) {
 }
 
 func TestTheRulesInQuestionComeLastAndOtherTargetsBeforeThem(t *testing.T) {
-	s := stateWith(t, site("north", "9kW"), "{kind: Tenant, name: lab, borrow: 1}",
+	s := stateWith(t, site("north", "9kW"), "{kind: Tenant, name: lab, borrow: 1 GPU}",
 		"{kind: Target, name: a, use: coin/KAS, measure: revenue, max: 50%}",
 		"{kind: Target, name: b, use: coin/KAS, measure: devices, max: 50%}",
 		"{kind: Target, name: c, use: mining, measure: revenue, max: 50%}")

@@ -31,9 +31,9 @@ func (r *Round) Gain() workload.Rate {
 }
 
 func (b *Board) meterOf(site workload.SiteName) baseline.Meter {
-	peak, charged := b.energy.peaks[site]
+	_, charged := b.energy.peaks[site]
 	quota, limited := b.energy.quotas[site]
-	return baseline.Meter{Charged: charged, HasQuota: limited, FixedWatts: peak.aside, LeftWh: quota.LeftWh}
+	return baseline.Meter{Charged: charged, HasQuota: limited, LeftWh: quota.LeftWh}
 }
 
 // usages returns the plan's usage, and that of the other hall's jobs. Those are the plan's jobs, and the jobs that

@@ -127,7 +127,7 @@ func (r Rule) WithTimers(v *state.View, now, wall workload.Instant) Rule {
 			b := r.Compose(nil, v, now, wall)
 			hall = b.hallUnder(newHeadroom(b.zones, b.inventory)) // The board's own headroom has the caps of limitMiners.
 		}
-		all[site] = hall.NewTimers(site, hall.Sites[site].FixedWatts)
+		all[site] = hall.NewTimers(site)
 	}
 	r.timers = all
 	return r
