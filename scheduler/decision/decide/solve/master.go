@@ -364,7 +364,6 @@ func (m *master) gain(i int, v vector, s *lp.Solution) float64 {
 type proof struct {
 	leaf  *decide.TreeNode
 	at    vector  // its prices before rounding
-	solid bool    // the program was solved to the end
 	value float64 // of the program
 	split []part
 }
@@ -417,7 +416,6 @@ func (m *master) settle(sc *scenario, sp *space, from vector, rounds int, enough
 		}
 		best.value = value
 		if float64(best.leaf.BoundNano)-value <= float64(tailed*math.Abs(value)) || best.leaf.BoundNano <= enough {
-			best.solid = true
 			return best
 		}
 		v := m.point(&s)
@@ -447,7 +445,6 @@ func (m *master) settle(sc *scenario, sp *space, from vector, rounds int, enough
 			}
 		}
 		if !added {
-			best.solid = true
 			return best
 		}
 	}
