@@ -46,11 +46,12 @@ func (c *deltaCache) get(key string) []byte {
 
 // put caches a response and reports whether there was room for it.
 func (c *deltaCache) put(key string, body []byte) bool {
-	if c.get(key) != nil {
-		return true
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if cached, ok := c.entries[key]; ok {
+		cached.expiry.Reset(cacheTTL)
+		return true
+	}
 	if len(body) > maxResponseBytes || c.size+len(body) > maxCacheBytes {
 		return false
 	}
