@@ -6,17 +6,21 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// quietHall has two nodes of four GPUs, a flat price and no rule that binds.
-func quietHall(t *testing.T, seed uint64) scenario {
+// quietHall has two nodes of four GPUs and a flat price.
+func quietHall(t *testing.T, seed uint64, documents ...string) scenario {
 	s := newScenario(t, seed)
-	s.leaping, s.calm, s.only, s.o.Quiet = true, true, []string{"prices", "ramps"}, true
+	s.leaping, s.only, s.o.Quiet = true, []string{"prices", "ramps", "target costs"}, len(documents) == 0
 	north := s.north("cap: 1MW")
 	s.addNode("n1", north, "", g1.simulated().times(4)...)
 	s.addNode("n2", north, "", g1.simulated().times(4)...)
+	for _, text := range documents {
+		s.write(text)
+	}
 	s.start()
 	s.leap(s.wall().Add(time.Minute))
 	return s
@@ -72,9 +76,7 @@ func TestShortJobsGoFirstUntilALongOneHasItsTurn(t *testing.T) {
 }
 
 func TestOnlyAUsedUpAllowanceStopsAJob(t *testing.T) {
-	s := quietHall(t, 1)
-	s.o.Quiet, s.only = false, nil
-	s.declare("{kind: Target, name: half, use: training, measure: devices, max: 50%%, per: day}")
+	s := quietHall(t, 1, "{kind: Target, name: half, use: training, measure: devices, max: 50%, per: day}")
 	s.leapFor(time.Hour)
 	id := s.submitSaver(6, 1e6, 0)
 	s.leapFor(48 * time.Hour)
@@ -82,5 +84,17 @@ func TestOnlyAUsedUpAllowanceStopsAJob(t *testing.T) {
 	end := a.Ended.Time().In(s.state.Policy.Zone())
 	if a.StopCause() != state.StopLimit || end.Hour() < 15 || end.Hour() > 16 {
 		t.Errorf("got a stop for %q at %s, want one for the limit of 96 GPU-hours at about 16:00", a.StopCause(), end)
+	}
+}
+
+// A g1 grosses 0.025 USD an hour at 200 W.
+func TestADwellEndsOnceItLosesMoreThanARestart(t *testing.T) {
+	for price, want := range map[string]workload.UseKind{"0.145": workload.Mining, "0.9": workload.Parked} {
+		s := quietHall(t, 1, "{kind: Cluster, name: default, currency: USD, minDwell: 10m}")
+		s.declare("{kind: Tariff, name: flat, currency: USD, bands: [{price: %s USD/kWh}]}", price)
+		for range 2 {
+			s.leap(s.wall().Add(time.Minute))
+		}
+		expect.Equal(t, "use at "+price, s.state.Devices.At("n1/0").Assigned.Kind, want)
 	}
 }

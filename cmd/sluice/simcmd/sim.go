@@ -21,7 +21,7 @@ It needs the column model. It may have quantity, power, hashrate, "revenue per d
 in the header or in the cells.
 
 --jobs is the output of sacct -a -X -P -o JobID,Account,Submit,Start,Elapsed,Timelimit,AllocTRES, or a
-table with submit_s, duration_s and gpus, and where needed gpu_type, bid, deadline_s and tenant.
+table with submit_s, duration_s and gpus, and where needed limit_s, gpu_type, bid, deadline_s and tenant.
 
 --service adds a replay with a Service, and states what it would add. --demand is its load over
 time: the running and waiting requests, or the GPUs that a guest uses and waits for.

@@ -36,8 +36,8 @@ func (rb *gangHoldBuilder) admitOne(k *kin, m member, free []int) {
 	if rb.terms.replicas[m.id] || rb.relocations.successors[m.id] != "" {
 		return
 	}
-	held, late := map[int]int{}, map[int]bool{} // The keys are classes.
-	outbids := true                             // It waits only for the turn of lower bids, which cannot start yet.
+	held := map[int]int{} // The keys are classes.
+	outbids := true       // It waits only for the turn of lower bids, which cannot start yet.
 	for _, h := range rb.holds {
 		if stronger(h.by, m) >= 0 || !rb.inventory.suits(k.spec, rb.inventory.classes[h.class]) {
 			continue
@@ -45,33 +45,30 @@ func (rb *gangHoldBuilder) admitOne(k *kin, m member, free []int) {
 		if k.key.replica && rb.terms.replicas[h.by.id] { // That replica starts in this round anyway.
 			continue
 		}
-		if sharesTurn(h.by, m) {
+		if sharesTurn(h.by, m) || rb.endsBefore(m.entry.job, h.at) {
 			continue
 		}
-		inTheWay := !rb.endsBefore(m.entry.job, h.at)
 		outbids = outbids && h.by.level == plain && h.by.base < m.base && h.free < h.width
 		for ci, kept := range h.kept { // The order does not matter for sums.
 			held[ci] += kept
-			if inTheWay {
-				late[ci] = true
-			}
 		}
 	}
-	rooms := map[int]int{} // The keys are groups.
-	for ci := range late { // The order does not matter for sums.
+	_, holds := rb.holdOf(m.id) // Its hold then keeps its devices from later jobs.
+	rooms := map[int]int{}      // The keys are groups.
+	for ci := range held {      // The order does not matter for sums.
 		group := rb.inventory.classes[ci].group
 		if _, counted := rooms[group]; !counted {
 			rooms[group] = rb.inventory.groups[group].sum(free)
 		}
 		rooms[group] -= min(held[ci], free[ci])
 	}
-	for ci := range late { // Each class stands alone.
+	for ci := range held { // Each class stands alone.
 		room := max(free[ci]-held[ci], 0)
 		rb.admitted[leeway{m.id, ci}] = room
 		if outbids {
 			rb.admitted[leeway{m.id, ci}] += rb.outbidDevices(m)[ci]
 		}
-		if narrowest(k.spec.Gang) <= rooms[rb.inventory.classes[ci].group] {
+		if !holds && narrowest(k.spec.Gang) <= rooms[rb.inventory.classes[ci].group] {
 			free[ci] -= min(widest(k.spec.Gang), room)
 		}
 	}

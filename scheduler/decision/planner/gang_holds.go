@@ -82,8 +82,8 @@ func (rb *gangHoldBuilder) addHolds() {
 			r = rb.releases()
 		}
 		if h, ok := rb.holdFor(r, k, width); ok {
-			r.take(h)
 			h.kept = r.kept(h)
+			r.take(h)
 			rb.holds = append(rb.holds, h.hold)
 			left[rb.shareOf(k)]--
 		}
@@ -191,9 +191,15 @@ func (r *releases) latest(search gangSearch, group int, by workload.Instant) []i
 	return search.first(order)
 }
 
+// take gives a hold its devices. A job that can start now counts as running, so that the next gang can wait for its end.
 func (r *releases) take(h chosen) {
 	for _, i := range h.devices {
-		r.taken[i] = true
+		if h.free < h.width {
+			r.taken[i] = true
+		} else {
+			r.at[i] = r.inventory.endOfRun(h.by.entry.job)
+			r.order[r.inventory.groupAt(i)] = nil
+		}
 	}
 }
 

@@ -32,13 +32,13 @@ type member struct {
 func (c claim) member(id workload.JobID, limit time.Duration) member {
 	m := member{id: id, base: c.base(), level: c.level, delay: relativeWait(c.waited, limit)}
 	if c.turn {
-		m.turn = c.waited
+		m.turn, m.delay = c.waited, 0
 	}
 	return m
 }
 
 func (b *base) newMember(e *jobEntry, limit time.Duration) member {
-	if b.terms.rule.JobsAtAnyPrice { // A batch scheduler goes by arrival.
+	if b.terms.rule.JobsAtAnyPrice && !e.replica { // A batch scheduler goes by arrival.
 		return member{id: e.id, entry: e}
 	}
 	if !b.shortFirst {
@@ -68,17 +68,6 @@ func stronger(x, y member) int {
 		return cmp.Compare(x.behind, y.behind)
 	}
 	return cmp.Or(cmp.Compare(y.delay, x.delay), cmp.Compare(x.id, y.id))
-}
-
-// compareBools puts false first.
-func compareBools(x, y bool) int {
-	switch {
-	case x == y:
-		return 0
-	case x:
-		return 1
-	}
-	return -1
 }
 
 // applyFairShare puts a job behind the waiting jobs of equal claim whose tenants have used less, until it has its turn.
@@ -120,7 +109,7 @@ func (q *queue) addClaims() {
 		last[m.base] = m.id
 		c := q.claimFrom(m.entry.claim, m.entry.job)
 		c.level, c.tie = m.level, tieStep*steps[m.base]
-		c.turn = c.turn || q.terms.rule.JobsAtAnyPrice
+		c.turn = c.turn || q.terms.rule.JobsAtAnyPrice && !m.entry.replica
 		q.claims[m.id] = c
 	}
 }

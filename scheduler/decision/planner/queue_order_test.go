@@ -2,8 +2,10 @@ package planner
 
 import (
 	"testing"
+	"time"
 
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func TestAHeavyUserStandsBehindUntilItsTurn(t *testing.T) {
@@ -18,4 +20,36 @@ func TestAHeavyUserStandsBehindUntilItsTurn(t *testing.T) {
 	expect.Equal(t, "first after half a day", w.composed().queue.byStrength()[0].id, id+1)
 	w.pass(turnAfter / 2)
 	expect.Equal(t, "first after a day", w.composed().queue.byStrength()[0].id, id)
+}
+
+func TestAWaitCountsAgainstTheTimeLimit(t *testing.T) {
+	for keys, want := range map[string][]string{
+		"":                    {"hour", "none", "two-days", "just-come"},
+		"behaveAs: preview-6": {"two-days", "none", "hour", "just-come"},
+	} {
+		w := worldOfG1(t, 1, "{kind: Cluster, name: default, "+keys+"}")
+		w.submit("two-days", 1, "1", limit(48*time.Hour))
+		w.submit("none", 1, "1")
+		w.pass(5 * time.Hour)
+		w.submit("hour", 1, "1", limit(time.Hour))
+		w.pass(time.Hour)
+		w.submit("just-come", 1, "1", limit(time.Minute))
+		var got []string
+		for range want {
+			got = append(got, w.s.Jobs.At(w.run().Starts[0].Job).Spec.Name)
+			w.finishOldest()
+		}
+		expect.Equal(t, "order with "+keys, got, want)
+	}
+}
+
+func TestAHoldLeavesTheGPUsThatItsGangWillNotNeed(t *testing.T) {
+	w := worldOfG1(t, 8)
+	w.submit("wide", 6, "1", limit(time.Hour))
+	w.run()
+	w.submit("gang", 4, "1")
+	w.pass(time.Minute)
+	id := w.submit("endless", 2, "1")
+	w.run()
+	w.wantPhase(workload.Active, id)
 }

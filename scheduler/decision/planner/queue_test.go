@@ -362,7 +362,7 @@ func TestReservationOfAGang(t *testing.T) {
 		w.run()
 		w.wantJob(small, workload.Queued, workload.CodeReserved)
 		w.run()
-		w.wantUses(map[string]int{"job 1": 4, "job 2": 2, "job 3": 3, "job 4": 3, "KAS": 4})
+		w.wantUses(map[string]int{"job 1": 4, "job 2": 2, "job 3": 3, "job 4": 3, "job 7": 2, "KAS": 2})
 		w.do(state.Command{Cancel: &state.JobCancelled{Job: small}})
 		w.run()
 		w.wantJob(spread, workload.Active, workload.CodeJob)

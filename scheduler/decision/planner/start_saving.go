@@ -54,10 +54,10 @@ func (f *startFilter) savingAhead(c candidate) *state.Job {
 		return nil
 	}
 	group := f.inventory.groupOf(c.class)
-	room, own := group.sum(f.saving.free)-c.width, f.claimOf(c.job).base()*int64(c.width)
+	room, own := group.sum(f.saving.free)-c.width, f.claimOf(c.job).base()
 	for _, j := range f.saving.jobs {
 		width := narrowest(j.Spec.Gang)
-		if f.claimOf(j).base()*int64(width) <= own || width > len(group.devices) || !f.inventory.trainsOn(&j.Spec, *group) {
+		if f.claimOf(j).base() <= own || width > len(group.devices) || !f.inventory.trainsOn(&j.Spec, *group) {
 			continue
 		}
 		room -= width

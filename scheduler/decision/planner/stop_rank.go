@@ -62,7 +62,7 @@ func (s stopRank) outranks(victim stopRank) bool {
 // compare orders waiting jobs, the higher rank last.
 func (s stopRank) compare(o stopRank) int {
 	order := cmp.Or(cmp.Compare(s.level, o.level), cmp.Compare(s.value, o.value))
-	return cmp.Or(order, compareBools(s.replica, o.replica))
+	return cmp.Or(order, workload.CompareBool(s.replica, o.replica))
 }
 
 func (b *base) horizon() workload.Instant { return workload.Instant(b.horizonMinutes() * minuteMillis) }

@@ -193,7 +193,7 @@ func (s *stopSearch) ranksToTry(pinned *Round) []stopRank {
 		}
 	}
 	ranks := slices.SortedFunc(maps.Keys(proposed), func(x, y stopRank) int {
-		return cmp.Or(compareBools(proposed[y], proposed[x]), y.compare(x), cmp.Compare(y.payback, x.payback))
+		return cmp.Or(workload.CompareBool(proposed[y], proposed[x]), y.compare(x), cmp.Compare(y.payback, x.payback))
 	})
 	return ranks[:min(len(ranks), maxRanksTried)]
 }

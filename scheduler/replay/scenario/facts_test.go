@@ -58,7 +58,7 @@ func TestAStoppedJobRepeatsItsUnsavedWorkWithoutPay(t *testing.T) {
 			busy += h.Training
 		}
 		what := fmt.Sprintf("with a save every %s: ", every)
-		expect.Equal(t, what+"busy milliseconds", busy, (3*time.Hour + lost).Milliseconds())
+		expect.Equal(t, what+"busy milliseconds", busy, (3*time.Hour + lost + workload.DefaultGrace + time.Minute).Milliseconds())
 		within1Percent(t, what+"pay", pay, 2*1+1*5)
 	}
 }
@@ -101,4 +101,29 @@ func TestOneErrorNamesAllUnknownModels(t *testing.T) {
 			t.Errorf("got %s, want three models, with %s", text, want)
 		}
 	}
+}
+
+// The job has run for an hour.
+func TestATraceGivesTimeLimits(t *testing.T) {
+	for cells, want := range map[[2]string]time.Duration{
+		{"Timelimit", "1-12:00:00"}: 36 * time.Hour, {"TimelimitRaw", "240"}: 4 * time.Hour, {"limit_s", "7200"}: 2 * time.Hour,
+		{"Timelimit", "UNLIMITED"}: 0, {"Timelimit", "Partition_Limit"}: 0, {"Timelimit", "00:59:00"}: time.Hour, {"Partition", "gpu"}: time.Hour,
+		{"Timelimit", "05:00"}: time.Hour, {"Limit", "gold"}: time.Hour,
+	} {
+		in := flat(t, "Model,Revenue per day\nH100,0\n")
+		in.Jobs = file(t, "Submit|Elapsed|AllocTRES|"+cells[0]+"\n2025-06-01T00:00:00|01:00:00|gres/gpu=1|"+cells[1]+"\n")
+		s, err := Load(in)
+		expect.NoError(t, err)
+		expect.Equal(t, fmt.Sprint(cells), s.Jobs[0].Spec.Limits.Time, want)
+	}
+}
+
+func TestTheBaselineQueuesByArrivalWithBackfill(t *testing.T) {
+	in := flat(t, "Model,Quantity,Revenue per day\nH100,2,0\n")
+	in.Jobs = file(t, "submit_s,duration_s,gpus,limit_s,bid\n0,7200,1,7200,1\n0,3600,2,3600,1\n0,600,1,36000,9\n0,600,1,600,1\n")
+	s, err := Load(in)
+	expect.NoError(t, err)
+	o, err := replay.Play(s.Scene, replay.WithoutSluice, func() error { return nil })
+	expect.NoError(t, err)
+	expect.Equal(t, "mean of the waits of 0, 2, 3 and 0 hours", o.Waits.Mean/60_000, 75)
 }

@@ -42,6 +42,7 @@ type jobList struct {
 	*list
 	fx          exchange
 	dates, zone string
+	badLimit    error // It is the first unreadable time limit.
 	// These are the columns. An index of -1 means that the list has none.
 	id, submit, start, end, duration, limit, gpus, resources, bid, deadline, tenant, account, model int
 }
@@ -117,6 +118,9 @@ func (l *jobList) read() ([]replay.Job, error) {
 			jobs = append(jobs, j)
 		}
 	}
+	if l.badLimit != nil {
+		l.AddNote("a job whose time limit is unreadable gets its duration instead: %v", l.badLimit)
+	}
 	if withoutGPU > 0 {
 		l.AddNote("left out: %s without a GPU", display.Count(withoutGPU, "job"))
 	}
@@ -160,9 +164,7 @@ func (l *jobList) job(row int, times map[int][]workload.Instant) (j replay.Job, 
 		}
 		j.Spec.Value.Bid = workload.Rate(bid)
 	}
-	if j.Spec.Limits.Time, err = l.timeLimit(row); err != nil {
-		return j, err
-	}
+	j.Spec.Limits.Time = l.timeLimit(row)
 	width, err := l.width(row)
 	j.Spec.Gang.GPUs, j.Spec.Gang.Models = int(width), l.types(row)
 	return j, err
@@ -171,17 +173,21 @@ func (l *jobList) job(row int, times map[int][]workload.Instant) (j replay.Job, 
 // unlimited marks a job for which a trace with time limits has none.
 const unlimited time.Duration = -1
 
-// timeLimit returns 0 if the trace has no such column.
-func (l *jobList) timeLimit(row int) (time.Duration, error) {
+// timeLimit returns 0 if the trace has no such column. An unreadable cell gets only a note, as such traces have always played.
+func (l *jobList) timeLimit(row int) time.Duration {
 	if l.limit < 0 {
-		return 0, nil
+		return 0
 	}
 	switch strings.ToLower(l.text(row, l.limit)) {
 	case "", "unlimited", "infinite", "partition_limit", "invalid":
-		return unlimited, nil
+		return unlimited
 	}
 	limit, err := l.span(row, l.limit)
-	return cmp.Or(limit, unlimited), err
+	if err != nil {
+		l.badLimit = cmp.Or(l.badLimit, err)
+		return 0
+	}
+	return cmp.Or(limit, unlimited)
 }
 
 // gpuResource matches gres/gpu=2 and gres/gpu:a100=2, and gpu:2 of older releases of Slurm.
