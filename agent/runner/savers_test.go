@@ -14,7 +14,7 @@ import (
 func TestSIGTERMSparesLoaderAndShell(t *testing.T) {
 	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
-	const trainer = `sleep 1000 & trap "sleep 0.1; kill -0 $! && echo saved; exit 0" TERM; echo ready; while :; do sleep 0.01; done`
+	const trainer = `sleep 1000 & trap "sleep 0.1; kill -0 $! && echo saved; exit 0" TERM; echo ready; wait`
 	// Under another name a shell counts as a program.
 	s := spec("w1", time.Hour, "sh", "-c", `ln -s /bin/sh trainer; ./trainer -c "$0"; echo published`, trainer)
 	s.Signal, s.Grace, s.Progress = unix.SIGTERM, time.Hour, filepath.Join(t.TempDir(), "progress")

@@ -80,7 +80,7 @@ func (t Tree) handlers(pids []int, sig syscall.Signal) (r Request) {
 		spared[pid] = spared[p.Parent] || p.name == dataLoader
 		if parent.caught&bit != 0 && slices.Contains(pids[:i], p.Parent) && !slices.Contains(wrappers, parent.name) {
 			// A fork shows its parent's handler, or one that only ends it.
-			worker := terminates(sig) && isFork(pid)
+			worker := terminates(sig) && inheritsHandler(pid, p.caught&bit)
 			spared[pid] = spared[pid] || worker || p.Group != parent.Group
 		}
 		switch {
@@ -123,14 +123,16 @@ func rankVariablesOf(pid int) (n int) {
 	return n
 }
 
-// isFork reports whether a process still runs its parent's program.
-func isFork(pid int) bool {
-	const flagsField, forkNoExec = 6, 0x40 // The fields count from the one after the name.
+// inheritsHandler reports whether a process still runs its parent's program, or did when the tree showed it to catch some
+// signals. An exec has then dropped those handlers.
+func inheritsHandler(pid int, caught uint64) bool {
+	const flagsField, caughtField, forkNoExec = 6, 31, 0x40 // The fields count from the one after the name.
 	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-	if len(fields) <= flagsField {
+	if len(fields) <= caughtField {
 		return false
 	}
 	flags, _ := strconv.ParseUint(fields[flagsField], 10, 64)
-	return flags&forkNoExec != 0
+	now, _ := strconv.ParseUint(fields[caughtField], 10, 64)
+	return flags&forkNoExec != 0 || caught&^now != 0
 }
