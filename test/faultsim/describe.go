@@ -15,7 +15,7 @@ func describe(c state.Command, r state.Result) string {
 	switch {
 	case c.Plan != nil:
 		for _, s := range c.Plan.Stops {
-			what += fmt.Sprintf(" stop %d.%d (%s)", s.Job, s.Attempt, s.Reason.Code)
+			what += fmt.Sprintf(" stop %d.%d (%s %s)", s.Job, s.Attempt, s.Reason.Code, s.Cause)
 		}
 		for _, m := range c.Plan.Moves {
 			what += fmt.Sprintf(" %s@%d:%s (%s)", m.Device, m.Epoch, m.Use, m.Reason.Code)

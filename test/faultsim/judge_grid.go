@@ -21,16 +21,7 @@ func (w *world) checkRamps() {
 		if s.ramp == 0 || w.drifting { // Nodes take turns by their clocks.
 			continue
 		}
-		var now commitment
-		allowed := s.ramp
-		for _, m := range w.machines() {
-			if m.n.site == s {
-				watts := meterWatts(m, m.use()).value - meterWatts(m, use{}).value
-				now.jobs += valueIf(m.trains(), watts, 0)
-				now.mining += valueIf(m.trains(), 0, watts)
-				allowed = max(allowed, mostWatts(m, use{}).value)
-			}
-		}
+		now, allowed := w.commitmentOf(s)
 		// The highest of the oldest two looks counts, as a device may be between two uses.
 		const looks = int(rampWindow/judgeEvery) + 1
 		if s.committed == nil {
@@ -43,6 +34,30 @@ func (w *world) checkRamps() {
 		w.cover["ramp checked"] = 1
 		if rise > allowed*(1+figureError) {
 			w.fail(ruleRamps, "miners raise the draw of %s by %.0f W in %s, want at most %.0f W", s.name, rise, rampWindow, allowed)
+		}
+	}
+}
+
+// commitmentOf also returns by how much the site's draw may rise in a minute.
+func (w *world) commitmentOf(s *site) (now commitment, allowed float64) {
+	allowed = s.ramp
+	for _, m := range w.machines() {
+		if m.n.site == s {
+			watts := meterWatts(m, m.use()).value - meterWatts(m, use{}).value
+			now.jobs += valueIf(m.trains(), watts, 0)
+			now.mining += valueIf(m.trains(), 0, watts)
+			allowed = max(allowed, mostWatts(m, use{}).value)
+		}
+	}
+	return now, allowed
+}
+
+// sampleStoppedJobs adds the jobs that a plan is about to stop to the last look, as one may have run for only a moment.
+func (w *world) sampleStoppedJobs(p *state.Plan) {
+	for _, s := range w.sites {
+		if last := len(s.committed) - 1; last >= 0 && len(p.Stops) > 0 {
+			now, _ := w.commitmentOf(s)
+			s.committed[last].jobs = max(s.committed[last].jobs, now.jobs)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package faultsim
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -43,7 +44,10 @@ func (w *world) outranks(j, victim *state.Job) bool {
 	if tenant != nil && tenant.Guarantee >= narrowest(j.Spec.Gang) {
 		return true
 	}
-	own, other := w.state.Bid(j.Spec), w.state.Bid(victim.Spec)
+	value := func(spec workload.Spec) workload.Rate {
+		return w.state.Bid(spec) * cmp.Or(map[workload.Priority]workload.Rate{workload.Low: 1, workload.High: 4}[spec.Value.Priority], 2)
+	}
+	own, other := value(j.Spec), value(victim.Spec)
 	return own > other || victim.Standing.Spare || (own == other && j.Spec.Replica != nil)
 }
 

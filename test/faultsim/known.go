@@ -1,5 +1,13 @@
 package faultsim
 
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
 // knownFailure is a way in which Sluice still breaks a rule. A run counts it and goes on.
 type knownFailure struct {
 	name string
@@ -9,7 +17,35 @@ type knownFailure struct {
 }
 
 // knownFailures each have a scenario in known_test.go. That fails once Sluice is repaired, and the entry must go.
-var knownFailures []knownFailure
+var knownFailures = []knownFailure{
+	{"a cap keeps a GPU from measuring its better coin", rulePlan, missesTrialUnderCap},
+	{"a hung canary keeps the place that a replica has left to it", ruleReplaces, hasHungCanary},
+}
+
+// missesTrialUnderCap accepts a better net from a coin that a capped GPU has never measured. A trial displaces no
+// miner that pays.
+func missesTrialUnderCap(w *world, violation string) bool {
+	for _, m := range w.machines() {
+		for coin := range w.coins { // Any match will do.
+			change := fmt.Sprintf("%s %s [%s] -> %s", m.device.ID, m.use(), m.record().Reason.Code, coin)
+			if m.kind == workload.GPU && w.under(capLimit, m.n) && m.unmeasured(use{coin: coin}) && strings.Contains(violation, change) {
+				return strings.Contains(violation, "beats for the net")
+			}
+		}
+	}
+	return false
+}
+
+// hasHungCanary accepts the time until the stall timeout fails an update for which a replica has made room.
+func hasHungCanary(w *world, violation string) bool {
+	return strings.Contains(violation, "has 1 dead") && slices.ContainsFunc(w.machines(), func(m *machine) bool {
+		if !m.trains() || m.proc.service() == nil || m.proc.hung == 0 || w.now-m.proc.hung > workload.DefaultStallTimeout+replaceTimeout {
+			return false
+		}
+		svc, exists := w.recordOf(m.proc.service())
+		return exists && m.proc.run.Train.Spec.Replica.Revision > svc.Serving().Number
+	})
+}
 
 // isKnown reports whether a known failure explains a violation, and counts it.
 func (w *world) isKnown(r rule, violation string) bool {

@@ -1,9 +1,38 @@
 package faultsim
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // knownScenarios set up each known failure. The cluster has the site north, and no node yet.
-var knownScenarios = map[string]func(s scenario, north *site){}
+var knownScenarios = map[string]func(s scenario, north *site){
+	"a cap keeps a GPU from measuring its better coin": func(s scenario, north *site) {
+		s.coins["RVN"].price = constant(0.1)
+		s.publish("rvn", s.coins["RVN"].unit, time.Hour, s.coins["RVN"].price)
+		s.setPower("cap: 980W")
+		s.addLimit(capLimit, 980)
+		s.playFor(time.Minute)
+		s.addNode("n1", north, "", g3)
+		s.playFor(10 * time.Second)
+		s.addNode("n2", north, "", g2.times(2)...)
+	},
+	"a hung canary keeps the place that a replica has left to it": func(base scenario, north *site) {
+		s := served{base, &service{name: "chat", gpus: 1, min: 2, max: 2, demand: 1}}
+		s.addNode("n1", north, "", g1.simulated().times(2)...)
+		s.services = append(s.services, s.chat)
+		for range 2 {
+			s.playFor(time.Minute)
+			s.apply("serve")
+		}
+		s.playFor(time.Minute)
+		for _, p := range s.serving(s.chat) {
+			if p.run.Train.Spec.Replica.Revision == 2 {
+				p.hung = s.now
+			}
+		}
+	},
+}
 
 func TestKnownFailuresStillOccur(t *testing.T) {
 	for _, known := range knownFailures {

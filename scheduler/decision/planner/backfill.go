@@ -88,7 +88,7 @@ func (rb *gangHoldBuilder) outbidDevices(m member) []int {
 	}
 	devices := make([]int, len(rb.inventory.classes))
 	for _, e := range rb.activeJobs {
-		victim := rb.runningRank(e)
+		victim := rb.queue.runningRank(e)
 		if !rb.excluded.goesOn(e) || !rb.queue.preemptible(e) || !rank.outranks(victim) {
 			continue
 		}

@@ -13,7 +13,6 @@ import (
 // startRules lists all that keeps a queued job from starting, whatever it bids. Rounds, immediate starts, holds and
 // exchanges apply the rules in this order, and explanations show their reasons.
 var startRules = []*startRule{
-	&successorRule,
 	&admissionRule,
 	&filesRule,
 	&tenantLimitRule,
@@ -29,6 +28,7 @@ var startRules = []*startRule{
 	&comingCapRule,
 	&localityRule,
 	&savingRule,
+	&successorRule,
 }
 
 // startRule checks one condition and explains it. A rule sets only the functions that it needs.

@@ -27,7 +27,7 @@ func (b *Board) pinJobs() {
 		if !e.active {
 			continue
 		}
-		if own := b.runningRank(e); !known || own != last {
+		if own := b.queue.runningRank(e); !known || own != last {
 			last, known = own, true
 			outranked = slices.ContainsFunc(ranks, func(rank stopRank) bool { return rank.outranks(own) })
 		}

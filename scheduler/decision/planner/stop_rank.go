@@ -34,11 +34,14 @@ func (b *base) waitingRank(e *jobEntry, covered bool) stopRank {
 	return rank
 }
 
-func (b *base) runningRank(e *jobEntry) stopRank {
-	c := b.ownClaimFrom(e.claim, e.job)
+func (q *queue) runningRank(e *jobEntry) stopRank {
+	c := q.ownClaimFrom(e.claim, e.job)
 	rank := ownRank(e, c)
+	if q.owed[e.id] {
+		rank.level = guaranteed
+	}
 	rank.passed = max(c.base(), int64(e.attempt.Passed))
-	if c.turn && !b.View.Has(state.FeatureStopCauses) { // The log cannot say whom it has passed.
+	if c.turn && !q.View.Has(state.FeatureStopCauses) { // The log cannot say whom it has passed.
 		rank.passed = maxBidMicro
 	}
 	return rank
@@ -47,6 +50,8 @@ func (b *base) runningRank(e *jobEntry) stopRank {
 // outranks reports whether a waiting job of this rank may stop a running one.
 func (s stopRank) outranks(victim stopRank) bool {
 	switch {
+	case victim.level == guaranteed:
+		return false
 	case s.level == critical && victim.replica:
 		return s.value >= victim.value
 	case s.level != victim.level:

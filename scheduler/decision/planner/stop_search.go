@@ -24,10 +24,10 @@ type stopTerms struct {
 	fewestStops bool
 }
 
-// successorRule leaves the other jobs of a trial their holds and reasons.
+// successorRule defers the other jobs of a trial to the next round. They keep their holds.
 var successorRule = startRule{
 	checkJob: func(f *startFilter, r startRequest) (workload.Reason, bool) {
-		return r.job.Reason, f.terms.exclusive && !r.waits && !f.terms.successors[r.job.ID]
+		return workload.Why(workload.CodeQueue), f.terms.exclusive && !r.waits && !f.terms.successors[r.job.ID]
 	},
 }
 
@@ -161,7 +161,7 @@ func (s *stopSearch) serveRanks(pinned *Round) *Round {
 			own := b.waitingRank(b.entryOf(id), b.queue.owed[id])
 			narrow.successors[id] = own.compare(rank) >= 0 && own.payback >= rank.payback
 		}
-		trial := s.try(narrow, func(e *jobEntry) bool { return rank.outranks(b.runningRank(e)) })
+		trial := s.try(narrow, func(e *jobEntry) bool { return rank.outranks(b.queue.runningRank(e)) })
 		starts := s.check(trial, nil).successors
 		if pinned.countStarts(starts) == len(starts) || !s.allowAll(trial, &servedRow{}) {
 			continue
@@ -180,7 +180,7 @@ func (s *stopSearch) ranksToTry(pinned *Round) []stopRank {
 	running := map[stopRank]bool{}
 	for _, e := range b.activeJobs {
 		if e.runs {
-			running[b.runningRank(e)] = true
+			running[b.queue.runningRank(e)] = true
 		}
 	}
 	victims, proposed := slices.Collect(maps.Keys(running)), map[stopRank]bool{}

@@ -37,7 +37,7 @@ func (c *stopCheck) mayStop(id workload.JobID) (stop, bool) {
 	}
 	e := c.first.entryOf(id)
 	switch {
-	case c.isOutranked(e):
+	case c.isOutranked(e) && !c.takesGuaranteedRoom(e):
 		taker := cmp.Or(cmp.Or(c.takersOf(*e.attempt)...), c.successors[0])
 		return stop{state.StopRank, preemptedBy(workload.FigForJob.Of(int64(taker)))}, true
 	case len(c.successors) == 0 && c.losesMoney(id):
@@ -91,12 +91,35 @@ func (c *stopCheck) keptDevicesWith(victim int) (devices int64) {
 // isOutranked reports whether all starts of the round outrank a victim, and run for long enough to repay the stop.
 // A start on other devices counts too, as it may have taken those that the true successor could have had.
 func (c *stopCheck) isOutranked(victim *jobEntry) bool {
-	b, defence := c.first, c.first.runningRank(victim)
+	b, defence := c.first, c.first.queue.runningRank(victim)
 	return len(c.successors) > 0 && !slices.ContainsFunc(c.successors, func(id workload.JobID) bool {
 		e := b.entryOf(id)
 		borrows := len(c.devicesOf(id)) > max(narrowest(e.job.Spec.Gang), c.Board.queue.maxWidths[id])
 		rank := b.waitingRank(e, b.queue.owed[id] && !borrows)
 		return !rank.outranks(defence) || rank.payback < c.Board.payback()
+	})
+}
+
+// takesGuaranteedRoom reports whether an elastic victim would return within its guarantee, and stop a successor for that.
+func (c *stopCheck) takesGuaranteedRoom(victim *jobEntry) bool {
+	b, owed, spec := c.Board, c.first.queue.owed, &victim.job.Spec
+	tenant, width := b.Policy.Tenant(victim.tenant), narrowest(spec.Gang)
+	if tenant == nil || width == victim.width || slices.ContainsFunc(c.successors, func(id workload.JobID) bool { return owed[id] }) {
+		return false
+	}
+	left, room := tenant.Guarantee, b.inventory.classSizes()
+	for pos, e := range b.offering.entries {
+		if owed[e.id] && e.tenant == victim.tenant {
+			left -= len(c.Jobs[pos])
+		}
+		if owed[e.id] || c.starts(pos) {
+			for _, i := range c.Jobs[pos] {
+				room[b.inventory.units[i].class]--
+			}
+		}
+	}
+	return width <= left && !slices.ContainsFunc(b.inventory.groups, func(g placementGroup) bool {
+		return b.inventory.trainsOn(spec, g) && g.sum(room) >= width
 	})
 }
 
@@ -120,10 +143,24 @@ func (c *stopCheck) losesMoney(id workload.JobID) bool {
 	return !c.dwells && !b.outbidsMiners(job.Current, map[int64]int64{})
 }
 
-// backsOff reports whether a job has resumed too recently to stop for a target or floor that it knew.
+// backsOff reports whether a job is safe from a row. It also is while a lower rank of its tenant backs off, or it would
+// stop in that job's place, and then take that job's devices.
 func (b *Board) backsOff(e *jobEntry, row *servedRow) bool {
+	if row.cause != state.StopTarget || b.terms.later {
+		return false
+	}
+	rank := b.waitingRank(e, false)
+	return b.resumedLately(e) || slices.ContainsFunc(b.activeJobs, func(other *jobEntry) bool {
+		attempts := other.job.Attempts
+		stopped := len(attempts) > 1 && attempts[len(attempts)-2].StopCause() == state.StopTarget
+		return stopped && other.runs && other.tenant == e.tenant && rank.outranks(b.queue.runningRank(other)) && b.resumedLately(other)
+	})
+}
+
+// resumedLately reports whether a preempted job has resumed within its back-off, under the present policy and floors.
+func (b *Board) resumedLately(e *jobEntry) bool {
 	v, a, earlier := b.View, e.attempt, e.job.Attempts[:len(e.job.Attempts)-1]
-	if row.cause != state.StopTarget || b.terms.later || len(earlier) == 0 || !earlier[len(earlier)-1].Preempted {
+	if len(earlier) == 0 || !earlier[len(earlier)-1].Preempted {
 		return false
 	}
 	if !v.Has(state.FeaturePolicyIndex) || v.PolicyIndex > uint64(a.Epoch) || b.written != v.Policy {

@@ -237,3 +237,27 @@ func TestAHighBidStopsOnlyTheJobWhoseGPUItTakes(t *testing.T) {
 		}
 	}
 }
+
+// Each job of the tenant lab needs one of the two GPUs for the target.
+func TestNoHigherBidStopsInThePlaceOfAJobThatBacksOff(t *testing.T) {
+	w := worldOfG1(t, 2, tenant("lab", 0, 1), targetHaving("use: tenant/lab, measure: devices, min: 1 GPUs"))
+	cheap, rich := w.submit("cheap", 1, "2"), w.submit("rich", 1, "9")
+	for range 2 {
+		w.run()
+		id := w.submit("lab", 1, "1", of("lab"))
+		w.run()
+		w.run()
+		w.do(state.Command{Cancel: &state.JobCancelled{Job: id}})
+		w.obey()
+	}
+	expect.Equal(t, "causes", slices.Concat(w.causes(cheap), w.causes(rich)), []state.StopCause{state.StopTarget})
+}
+
+func TestOnlyATargetTakesACoveredJobForAHigherBid(t *testing.T) {
+	w := worldOfG1(t, 1, tenant("lab", 1, 0), targetHaving("use: tenant/default, measure: devices, min: 1 GPUs"))
+	id := w.submit("covered", 1, "1", of("lab"))
+	w.run()
+	w.submit("rich", 1, "50")
+	w.run()
+	expect.Equal(t, "causes", w.causes(id), []state.StopCause{state.StopTarget})
+}
