@@ -95,16 +95,16 @@ export interface LostWork { device_ms: number; micro: number; attempts: number }
 export const LostWork: LostWork = { device_ms: 0, micro: 0, attempts: 0 };
 export interface Usage { user_ms: number; system_ms: number; memory: number; peak_memory: number; peak_memory_sum: number; nodes: number; gpu_busy_ms: number; gpu_watched_ms: number; gpu_peak_memory: number }
 export const Usage: Usage = { user_ms: 0, system_ms: 0, memory: 0, peak_memory: 0, peak_memory_sum: 0, nodes: 0, gpu_busy_ms: 0, gpu_watched_ms: 0, gpu_peak_memory: 0 };
-export interface Attempt { number: number; phase: string; devices: string[]; created_ms: number; started_ms: number; ended_ms: number; exit_code: number; reason: Reason; checkpoint: Checkpoint; lost: LostWork; usage: Usage; suspended_ms: number; files_lost: string }
-export const Attempt: Attempt = { number: 0, phase: '', devices: [], created_ms: 0, started_ms: 0, ended_ms: 0, exit_code: 0, reason: Reason, checkpoint: Checkpoint, lost: LostWork, usage: Usage, suspended_ms: 0, files_lost: '' };
+export interface Attempt { number: number; phase: string; devices: string[]; created_ms: number; started_ms: number; ended_ms: number; exit_code: number; reason: Reason; checkpoint: Checkpoint; lost: LostWork; usage: Usage; suspended_ms: number; files_lost: string; stop_cause: string }
+export const Attempt: Attempt = { number: 0, phase: '', devices: [], created_ms: 0, started_ms: 0, ended_ms: 0, exit_code: 0, reason: Reason, checkpoint: Checkpoint, lost: LostWork, usage: Usage, suspended_ms: 0, files_lost: '', stop_cause: '' };
 export interface Progress { step: number; steps: number; loss: number | null; age_ms: number; refused: number; refused_why: string }
 export const Progress: Progress = { step: 0, steps: 0, loss: null, age_ms: 0, refused: 0, refused_why: '' };
 export interface ImagePull { node: string; done: number; total: number; text: string }
 export const ImagePull: ImagePull = { node: '', done: 0, total: 0, text: '' };
 export interface Spent { device_ms: number; wh: number; energy_micro: number; bid_micro: number; unpriced_wh: number; currency: string }
 export const Spent: Spent = { device_ms: 0, wh: 0, energy_micro: 0, bid_micro: 0, unpriced_wh: 0, currency: '' };
-export interface StartTrial { starts: boolean; verdict: string; code: string; advised_bid_micro_per_hour: number; bid_unknown: boolean }
-export const StartTrial: StartTrial = { starts: false, verdict: '', code: '', advised_bid_micro_per_hour: 0, bid_unknown: false };
+export interface StartTrial { starts: boolean; verdict: string; code: string; advised_bid_micro_per_hour: number; bid_unknown: boolean; stops: string[] }
+export const StartTrial: StartTrial = { starts: false, verdict: '', code: '', advised_bid_micro_per_hour: 0, bid_unknown: false, stops: [] };
 export interface StoredFiles { job: string; tenant: string; node: string; bytes: number; removal: string; name: string; phase: string; owner: string }
 export const StoredFiles: StoredFiles = { job: '', tenant: '', node: '', bytes: 0, removal: '', name: '', phase: '', owner: '' };
 export interface SafeCopy { kind: string; attempt: number; step: number; bytes: number; copied_ms: number }
