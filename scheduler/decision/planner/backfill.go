@@ -23,7 +23,7 @@ func (rb *gangHoldBuilder) admit() {
 	}
 	rb.admitted, rb.outbid = map[leeway]int{}, map[stopRank][]int{}
 	free := rb.inventory.freeDevices(rb.excluded)
-	for _, m := range rb.queue.byStrength() {
+	for _, m := range rb.queue.byStrength {
 		rb.admitOne(&rb.queue.kins[rb.queue.kinAt[m.id]], m, free)
 	}
 }

@@ -164,7 +164,7 @@ func (b *base) endOfRun(j *state.Job) workload.Instant {
 func (r *releases) byRelease(group int) []int {
 	if r.order[group] == nil {
 		r.order[group] = slices.Clone(r.inventory.groups[group].devices)
-		slices.SortFunc(r.order[group], func(x, y int) int { return cmp.Or(cmp.Compare(r.at[x], r.at[y]), x-y) })
+		slices.SortFunc(r.order[group], r.compare)
 	}
 	return r.order[group]
 }
@@ -193,14 +193,27 @@ func (r *releases) latest(search gangSearch, group int, by workload.Instant) []i
 
 // take gives a hold its devices. A job that can start now counts as running, so that the next gang can wait for its end.
 func (r *releases) take(h chosen) {
-	for _, i := range h.devices {
-		if h.free < h.width {
+	if h.free < h.width {
+		for _, i := range h.devices {
 			r.taken[i] = true
-		} else {
-			r.at[i] = r.inventory.endOfRun(h.by.entry.job)
-			r.order[r.inventory.groupAt(i)] = nil
 		}
+		return
 	}
+	end, order := r.inventory.endOfRun(h.by.entry.job), r.byRelease(r.inventory.groupAt(h.devices[0]))
+	for _, i := range h.devices {
+		from, _ := slices.BinarySearchFunc(order, i, r.compare)
+		r.at[i] = end
+		passed, _ := slices.BinarySearchFunc(order[from+1:], i, r.compare)
+		copy(order[from:], order[from+1:][:passed])
+		order[from+passed] = i
+	}
+}
+
+func (r *releases) compare(x, y int) int {
+	if r.at[x] != r.at[y] {
+		return cmp.Compare(r.at[x], r.at[y])
+	}
+	return x - y
 }
 
 // kept counts what a hold keeps from others: of a gang that asks for

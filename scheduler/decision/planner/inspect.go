@@ -129,7 +129,7 @@ func (r *Round) Slots() [][]Slot {
 
 // WaitingForDevices lists the queued jobs that wait only for the end of other jobs, the strongest claim first.
 func (r *Round) WaitingForDevices() (ids []workload.JobID) {
-	for _, m := range r.Board.queue.byStrength() {
+	for _, m := range r.Board.queue.byStrength {
 		if !r.Places(m.id) && hasKnownEnd(r.Board.View.Jobs.At(m.id).Reason.Code) {
 			ids = append(ids, m.id)
 		}

@@ -280,7 +280,7 @@ func (ob *offerBuilder) proposeAll() {
 		return
 	}
 	ob.proposers, ob.proposals = map[int]*proposer{}, map[workload.JobID][]candidate{}
-	for _, m := range ob.queue.byStrength() {
+	for _, m := range ob.queue.byStrength {
 		j := ob.View.Jobs.Ref(m.id)
 		if widest(j.Spec.Gang) == 1 || ob.exchanges.of(j.ID) != nil {
 			continue

@@ -15,11 +15,12 @@ import (
 type queue struct {
 	*base
 
-	kins   []kin                    // the strongest claim first
-	kinAt  map[workload.JobID]int   // of the jobs asked about
-	asked  []workload.JobID         // ascending
-	claims map[workload.JobID]claim // of those asked about
-	owed   map[workload.JobID]bool  // within their tenants' guarantees; see guarantee.go
+	kins       []kin                    // the strongest claim first
+	kinAt      map[workload.JobID]int   // of the jobs asked about
+	asked      []workload.JobID         // ascending
+	byStrength []member                 // those asked about, the strongest first
+	claims     map[workload.JobID]claim // of those asked about
+	owed       map[workload.JobID]bool  // within their tenants' guarantees; see guarantee.go
 	// maxWidths keeps a covered job that was outbid within its guarantee. Any wider, it would lose its cover with the
 	// start, be outbid again, and start again.
 	maxWidths map[workload.JobID]int
@@ -155,10 +156,11 @@ func (q *queue) ask(as *excluded, s *inventory) {
 	for i := range q.kins {
 		for _, m := range q.kins[i].members[:q.kins[i].asked] {
 			q.kinAt[m.id] = i
-			q.asked = append(q.asked, m.id)
+			q.asked, q.byStrength = append(q.asked, m.id), append(q.byStrength, m)
 		}
 	}
 	slices.Sort(q.asked)
+	slices.SortFunc(q.byStrength, stronger)
 	q.addClaims()
 }
 
@@ -370,15 +372,6 @@ func (q *queue) unanswered() []*kin {
 func (q *queue) memberOf(id workload.JobID) member {
 	k := &q.kins[q.kinAt[id]]
 	return k.members[slices.IndexFunc(k.members[:k.asked], func(m member) bool { return m.id == id })]
-}
-
-// byStrength lists the jobs that the round asks about, the strongest claim first.
-func (q *queue) byStrength() (members []member) {
-	for _, k := range q.kins {
-		members = append(members, k.members[:k.asked]...)
-	}
-	slices.SortFunc(members, stronger)
-	return members
 }
 
 // shareOf names in whose share of a round's bounds a kind counts. Without the default limits, all kinds

@@ -102,7 +102,7 @@ func (q *queue) applyFairShare() {
 func (q *queue) addClaims() {
 	q.claims = make(map[workload.JobID]claim, len(q.asked))
 	steps, last := map[int64]workload.PPM{}, map[int64]workload.JobID{} // The keys are claims.
-	for _, m := range q.byStrength() {
+	for _, m := range q.byStrength {
 		if before := last[m.base]; before != 0 && (before > m.id || q.kinAt[before] != q.kinAt[m.id]) {
 			steps[m.base] = min(steps[m.base]+1, maxTieSteps)
 		}

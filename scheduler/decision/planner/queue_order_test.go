@@ -17,9 +17,9 @@ func TestAHeavyUserStandsBehindUntilItsTurn(t *testing.T) {
 	id := w.submit("waits", 1, "1", of("red"))
 	w.submit("waits-too", 1, "1", of("blue"))
 	w.pass(turnAfter / 2)
-	expect.Equal(t, "first after half a day", w.composed().queue.byStrength()[0].id, id+1)
+	expect.Equal(t, "first after half a day", w.composed().queue.byStrength[0].id, id+1)
 	w.pass(turnAfter / 2)
-	expect.Equal(t, "first after a day", w.composed().queue.byStrength()[0].id, id)
+	expect.Equal(t, "first after a day", w.composed().queue.byStrength[0].id, id)
 }
 
 func TestAWaitCountsAgainstTheTimeLimit(t *testing.T) {

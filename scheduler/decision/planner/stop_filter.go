@@ -14,17 +14,20 @@ func (b *Board) pinJobs() {
 		return
 	}
 	var ranks []stopRank
-	for _, id := range b.queue.asked {
-		rank := b.waitingRank(b.entryOf(id), b.queue.owed[id])
+	for _, e := range b.offering.entries {
+		if e.active {
+			continue
+		}
+		rank := b.waitingRank(e, b.queue.owed[e.id])
 		rank.payback = 0
-		if b.decides(id) && !slices.Contains(ranks, rank) {
+		if !slices.Contains(ranks, rank) {
 			ranks = append(ranks, rank)
 		}
 	}
 	var last stopRank
 	known, outranked, prices := false, false, map[int64]int64{}
 	for pos, e := range b.offering.entries {
-		if !e.active {
+		if !e.active || b.Problem.Jobs[pos].Protected {
 			continue
 		}
 		if own := b.queue.runningRank(e); !known || own != last {
