@@ -15,20 +15,20 @@ func TestABidderHearsWhichJobsStop(t *testing.T) {
 	f, op := working(t)
 	sue := as(t, "sue", identity.Submitter)
 	submit := func(name, bid string) []string {
-		m, err := op.SubmitJob(sue, &sluicev1.SubmitJobRequest{Document: jobText(name, 4, bid), Expected: true})
+		m, err := op.SubmitJob(sue, &sluicev1.SubmitJobRequest{Document: jobText(name, 8, bid), Expected: true})
 		expect.NoError(t, err)
 		return m.GetWarnings()
 	}
 	submit("first", "1")
-	f.decide()
+	f.work()
 	expect.Equal(t, "an equal bid", submit("second", "1"), nil)
 	before := f.View()
 	j, err := op.UpdateJob(sue, &sluicev1.UpdateJobRequest{Id: "second", BidMicroPerHour: new(int64(3e6))})
 	expect.NoError(t, err)
 	expect.Equal(t, "a raised bid", j.GetTrial().GetVerdict(), "It starts now. It stops job 1.")
-	f.decide()
+	f.work()
 	expect.Equal(t, "after the round", stoppedFor(before, f.View(), 2), []workload.JobID{1})
-	f.decide()
+	f.work()
 	expect.Equal(t, "a higher bid", submit("third", "9"), []string{"its start stops job 2"})
 
 	stranger := identity.Rights{Caller: identity.Caller{Name: "eve", Tenants: []workload.TenantName{"other"}}}
@@ -43,11 +43,11 @@ func TestAskingForLittleAndExtendingGainsNothing(t *testing.T) {
 		_, err := op.UpdateJob(ctx, &sluicev1.UpdateJobRequest{Id: name, TimeMs: new(d.Milliseconds())})
 		return err
 	}
-	f.must2(op.SubmitJob(bob, &sluicev1.SubmitJobRequest{Document: jobText("honest", 4, "1")}))
-	f.must2(op.SubmitJob(sue, &sluicev1.SubmitJobRequest{Document: jobText("short", 4, "1")}))
+	f.must2(op.SubmitJob(bob, &sluicev1.SubmitJobRequest{Document: jobText("honest", 8, "1")}))
+	f.must2(op.SubmitJob(sue, &sluicev1.SubmitJobRequest{Document: jobText("short", 8, "1")}))
 	expect.NoError(t, limit(bob, "honest", 8*time.Hour))
 	expect.NoError(t, limit(sue, "short", time.Minute))
-	f.decide()
+	f.work()
 	expect.NoError(t, limit(sue, "short", time.Hour))
 	for _, longer := range []time.Duration{9 * time.Hour, 0} {
 		expect.Equal(t, longer.String(), workload.KindOf(limit(sue, "short", longer)), workload.Conflict)

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/testenv"
@@ -30,7 +32,7 @@ func quietHall(t *testing.T, seed uint64, documents ...string) scenario {
 func (s scenario) submitSaver(gpus int, bid workload.Rate, limit time.Duration) workload.JobID {
 	spec, id := trainingJob(gpus, bid), s.state.NextJob
 	spec.Name, spec.Limits.Time, spec.Checkpoint.Every = endlessPrefix+"job", limit, time.Minute
-	s.do(state.Command{Submit: &state.JobSubmitted{Spec: spec}})
+	s.do(state.Command{Actor: "ann", Submit: &state.JobSubmitted{Spec: spec}})
 	return id
 }
 
@@ -97,4 +99,38 @@ func TestADwellEndsOnceItLosesMoreThanARestart(t *testing.T) {
 		}
 		expect.Equal(t, "use at "+price, s.state.Devices.At("n1/0").Assigned.Kind, want)
 	}
+}
+
+func TestAShortJobCannotRepayHoursOfLostWork(t *testing.T) {
+	for limit, want := range map[time.Duration]bool{3 * time.Minute: false, 2 * time.Hour: true} {
+		s := quietHall(t, 1)
+		id := served{scenario: s}.submitEndless(1, 2e6)
+		s.leapFor(4 * time.Hour)
+		s.submitSaver(8, 3e6, limit)
+		s.leapFor(dayStep)
+		expect.Equal(t, "a stop for "+limit.String(), s.state.Jobs.Ref(id).Attempts[0].Preempted, want)
+	}
+}
+
+// The tenant lab asks for the whole hall again as soon as the other job has resumed.
+func TestATargetStopsAJobEverMoreSeldom(t *testing.T) {
+	s := quietHall(t, 1, "{kind: Tenant, name: lab}", "{kind: Target, name: lab, use: tenant/lab, measure: devices, min: 8 GPUs}")
+	id, visit := s.submitSaver(8, 2e6, 0), trainingJob(8, 1e6)
+	visit.Name, visit.Tenant, visit.Limits.Time = endlessPrefix+"visit", "lab", time.Minute
+	for range 3 * 24 {
+		s.leapFor(dayStep)
+		if s.state.Jobs.Ref(id).Phase == workload.Active && len(s.state.Finished) == s.state.Jobs.Len()-1 {
+			s.do(state.Command{Submit: &state.JobSubmitted{Spec: visit}})
+		}
+	}
+	expect.Equal(t, "attempts in a day, after runs of 0, 1, 2, 4 and 8 hours", len(s.state.Jobs.Ref(id).Attempts), 6)
+}
+
+func TestAnExtensionLetsNoJobKeepWhatAShortLimitWon(t *testing.T) {
+	s := quietHall(t, 1)
+	honest, short := s.submitSaver(8, 1e6, 8*time.Hour), s.submitSaver(8, 1e6, time.Hour)
+	s.leapFor(dayStep)
+	call(s.world, api.Operator.UpdateJob, &sluicev1.UpdateJobRequest{Id: short.String(), TimeMs: new((72 * time.Hour).Milliseconds())})
+	s.leapFor(2 * time.Hour)
+	expect.Equal(t, "the honest job", s.state.Jobs.Ref(honest).Phase, workload.Active)
 }

@@ -53,3 +53,13 @@ func TestAHoldLeavesTheGPUsThatItsGangWillNotNeed(t *testing.T) {
 	w.run()
 	w.wantPhase(workload.Active, id)
 }
+
+func TestAnUpgradedClusterExtendsAnyJob(t *testing.T) {
+	for keys, want := range map[string]workload.JobID{"": 2, "behaveAs: preview-6": 0} {
+		w := worldOfG1(t, 1, "{kind: Cluster, name: default, "+keys+"}")
+		id := w.submit("short", 1, "1", limit(time.Hour))
+		w.submit("long", 1, "1")
+		w.run()
+		expect.Equal(t, "overtaken with "+keys, Overtaken(w.s.View(), id, 48*time.Hour, w.at), want)
+	}
+}

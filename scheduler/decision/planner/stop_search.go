@@ -3,6 +3,7 @@ package planner
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/sluice-project/sluice/workload"
@@ -35,6 +36,7 @@ type stopSearch struct {
 	solver
 	proposed *Round
 	allowed  map[workload.JobID]stop
+	spared   []stopRank // These jobs back off, and are proposed victims or too new to be any.
 }
 
 // checkStops returns a round in which every stop has a cause.
@@ -43,6 +45,11 @@ func (r *Round) checkStops(solver solver) *Round {
 		return r
 	}
 	s := &stopSearch{solver: solver, proposed: r, allowed: map[workload.JobID]stop{}}
+	for _, e := range solver.first.activeJobs {
+		if b := solver.first; e.runs && b.resumedLately(e) && (r.Stops(e.id) || e.started == 0 || b.withinDwell(e.started)) {
+			s.spared = append(s.spared, b.queue.runningRank(e))
+		}
+	}
 	result := *s.search()
 	forced, _ := s.causes(&result, nil)
 	maps.Copy(s.allowed, forced)
@@ -66,7 +73,7 @@ func (s *stopSearch) search() *Round {
 	if (row == nil || quiet) && s.allowAll(r, row) {
 		return r
 	}
-	s.allowOwnCauses(row != nil)
+	s.allowOwnCauses(row)
 	if row != nil && row.cause != "" {
 		s.allowForRow(row, pinned)
 	}
@@ -93,7 +100,7 @@ func (s *stopSearch) try(narrow stopTerms, open func(*jobEntry) bool) *Round {
 }
 
 func (s *stopSearch) check(r *Round, row *servedRow) *stopCheck {
-	c := &stopCheck{Round: r, first: s.first, keptDraw: r.keptJobDraw(), dwells: r.keepsDwellUnderCap(), row: row}
+	c := &stopCheck{Round: r, stopSearch: s, keptDraw: r.keptJobDraw(), dwells: r.keepsDwellUnderCap(), row: row}
 	for _, pos := range r.startingJobs() {
 		c.successors = append(c.successors, r.Board.offering.jobs[pos])
 	}
@@ -127,13 +134,12 @@ func (s *stopSearch) allowAll(r *Round, row *servedRow) bool {
 }
 
 // allowOwnCauses records the stops for limits and prices, which happen even if no job starts.
-func (s *stopSearch) allowOwnCauses(steered bool) {
+func (s *stopSearch) allowOwnCauses(row *servedRow) {
 	trial := s.proposed
 	if len(trial.startingJobs()) > 0 {
 		trial = s.try(stopTerms{exclusive: true}, anyJob)
 	}
-	var row *servedRow
-	if steered {
+	if row != nil {
 		row = &servedRow{}
 	}
 	found, _ := s.causes(trial, row)
@@ -144,7 +150,7 @@ func (s *stopSearch) allowOwnCauses(steered bool) {
 func (s *stopSearch) allowForRow(row *servedRow, pinned *Round) {
 	trial := s.proposed
 	if _, all := s.causes(trial, row); !all {
-		trial = s.try(stopTerms{}, func(e *jobEntry) bool { return !s.first.backsOff(e, row) })
+		trial = s.try(stopTerms{}, func(e *jobEntry) bool { return !s.backsOff(e, row) })
 	}
 	if victims := trial.preempted(); len(victims) > 1 && len(trial.startingJobs()) > 0 {
 		trial = s.try(stopTerms{fewestStops: true}, func(e *jobEntry) bool { return slices.Contains(victims, e.id) })
@@ -166,12 +172,23 @@ func (s *stopSearch) serveRanks(pinned *Round) *Round {
 		if pinned.countStarts(starts) == len(starts) || !s.allowAll(trial, &servedRow{}) {
 			continue
 		}
-		if filled := s.try(stopTerms{successors: narrow.successors}, noJob); filled.placesJobsOf(trial) {
-			return filled
-		}
-		return trial // Lower jobs would take the freed devices, so they wait for the next round.
+		return s.fill(trial)
 	}
 	return pinned
+}
+
+// fill lets other jobs start beside a trial's successors. They wait for the next round if one would take a successor's
+// place, or a victim would return and stop one.
+func (s *stopSearch) fill(trial *Round) *Round {
+	b, filled := s.first, s.try(stopTerms{successors: trial.Board.terms.successors}, noJob)
+	lowest := int64(math.MaxInt64)
+	for _, id := range s.check(filled, nil).successors {
+		if !trial.Places(id) {
+			lowest = min(lowest, b.baseClaim(id))
+		}
+	}
+	returns := func(victim workload.JobID) bool { return b.baseClaim(victim) > lowest }
+	return trial.choose(filled, forLimits, filled.placesJobsOf(trial) && !slices.ContainsFunc(filled.preempted(), returns))
 }
 
 // ranksToTry lists the ranks of the jobs that need a victim and outrank one. Those that the solver proposed go first.

@@ -22,7 +22,7 @@ type stop struct {
 // stopCheck examines the victims of one round.
 type stopCheck struct {
 	*Round
-	first      *Board // It has the guarantees and claims that no pass has changed.
+	*stopSearch
 	successors []workload.JobID
 	keptDraw   []int64
 	dwells     bool // A miner may have its power only by its dwell, which yields to a pinned job.
@@ -42,7 +42,7 @@ func (c *stopCheck) mayStop(id workload.JobID) (stop, bool) {
 		return stop{state.StopRank, preemptedBy(workload.FigForJob.Of(int64(taker)))}, true
 	case len(c.successors) == 0 && c.losesMoney(id):
 		return stop{state.StopPrice, preemptedBy(workload.FigBid.Of(e.claim.bid))}, true
-	case c.row != nil && c.row.cause != "" && !c.first.backsOff(e, c.row):
+	case c.row != nil && c.row.cause != "" && !c.backsOff(e, c.row):
 		return c.row.stop, true
 	}
 	return stop{}, false
@@ -143,18 +143,14 @@ func (c *stopCheck) losesMoney(id workload.JobID) bool {
 	return !c.dwells && !b.outbidsMiners(job.Current, map[int64]int64{})
 }
 
-// backsOff reports whether a job is safe from a row. It also is while a lower rank of its tenant backs off, or it would
-// stop in that job's place, and then take that job's devices.
-func (b *Board) backsOff(e *jobEntry, row *servedRow) bool {
+// backsOff reports whether a job is safe from a row. It also is if it would stop in the place of a lower rank that backs
+// off, as it would then take that job's devices.
+func (s *stopSearch) backsOff(e *jobEntry, row *servedRow) bool {
+	b := s.first
 	if row.cause != state.StopTarget || b.terms.later {
 		return false
 	}
-	rank := b.waitingRank(e, false)
-	return b.resumedLately(e) || slices.ContainsFunc(b.activeJobs, func(other *jobEntry) bool {
-		attempts := other.job.Attempts
-		stopped := len(attempts) > 1 && attempts[len(attempts)-2].StopCause() == state.StopTarget
-		return stopped && other.runs && other.tenant == e.tenant && rank.outranks(b.queue.runningRank(other)) && b.resumedLately(other)
-	})
+	return b.resumedLately(e) || slices.ContainsFunc(s.spared, b.waitingRank(e, b.queue.owed[e.id]).outranks)
 }
 
 // resumedLately reports whether a preempted job has resumed within its back-off, under the present policy and floors.

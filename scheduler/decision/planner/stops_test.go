@@ -241,7 +241,8 @@ func TestAHighBidStopsOnlyTheJobWhoseGPUItTakes(t *testing.T) {
 // Each job of the tenant lab needs one of the two GPUs for the target.
 func TestNoHigherBidStopsInThePlaceOfAJobThatBacksOff(t *testing.T) {
 	w := worldOfG1(t, 2, tenant("lab", 0, 1), targetHaving("use: tenant/lab, measure: devices, min: 1 GPUs"))
-	cheap, rich := w.submit("cheap", 1, "2"), w.submit("rich", 1, "9")
+	w.set(tenant("other", 0, 1))
+	cheap, rich := w.submit("cheap", 1, "2"), w.submit("rich", 1, "9", of("other"))
 	for range 2 {
 		w.run()
 		id := w.submit("lab", 1, "1", of("lab"))
@@ -260,4 +261,15 @@ func TestOnlyATargetTakesACoveredJobForAHigherBid(t *testing.T) {
 	w.submit("rich", 1, "50")
 	w.run()
 	expect.Equal(t, "causes", w.causes(id), []state.StopCause{state.StopTarget})
+}
+
+func TestNoLowerBidStartsOnWhatAVictimWillTakeBack(t *testing.T) {
+	w := worldOfG1(t, 4)
+	w.submit("victim", 4, "2", func(s *workload.Spec) { s.Gang.Elastic = &workload.Elastic{Min: 1, Max: 4, Step: 1} })
+	w.run()
+	w.submit("filler", 1, "1")
+	w.submit("rich", 1, "50")
+	expect.Equal(t, "starts", len(w.run().Starts), 1)
+	w.run()
+	w.wantUses(map[string]int{"job 1": 3, "job 3": 1})
 }

@@ -159,9 +159,12 @@ func (p *period) spentAtOnce(left int64, now workload.Instant) int64 {
 	return workload.MulDiv(left, rest, min(rest, hour), workload.Down)
 }
 
-// allowance returns the most that running jobs may keep under a period's ceiling. It adds 1 % of one hour, so that no
-// rounding stops the jobs that meet the ceiling exactly.
+// allowance returns the most that running jobs may keep under a period's ceiling. It adds 1 % of one hour, and
+// lets them have the period's last minutes, so that no rounding stops the jobs that meet the ceiling exactly.
 func (rb *rowBuilder) allowance(g *goal) int64 {
+	if int64(g.period.until-rb.Now) < quarter {
+		return maxMiningMicro
+	}
 	most := g.period.spentAtOnce(rb.remainder(g, decide.AtMost), rb.Now)
 	return workload.MulDiv(max(most, 0), 101, 100*decide.PPM, workload.Down)
 }
