@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -89,7 +90,6 @@ func (r *Round) keepReplicas(solver solver) *Round {
 	tried := map[int64]bool{}
 	var kept map[workload.JobID]bool
 	for range maxRankTrials {
-		r = r.keepUnsavedWork(solver)
 		missing := slices.DeleteFunc(r.missingReplicas(b), func(id workload.JobID) bool { return tried[b.rankOf(id)] })
 		if len(missing) == 0 {
 			break
@@ -111,7 +111,7 @@ func (r *Round) keepReplicas(solver solver) *Round {
 // jobs, beside those of earlier trials, and another solve shares out the rest.
 func (r *Round) placeReplicas(solver solver, missing []workload.JobID, earlier map[workload.JobID]bool) *Round {
 	b, rank := r.Board, r.Board.rankOf(missing[0])
-	t := b.terms.keeping(b.safeFrom(missing[0], r.survivors()))
+	t := b.terms
 	t.withheld, t.replicas = maps.Clone(t.withheld), earlier
 	for _, id := range missing {
 		delete(t.withheld, id)
@@ -209,3 +209,34 @@ func (r *Round) nodeOf(id workload.JobID) workload.NodeID {
 	}
 	return r.Board.inventory.devices[devices[0]].Node()
 }
+
+// findExtraReplicas returns the queued replicas that their services do not need for their minimum.
+func (b *base) findExtraReplicas(queued []*state.Job) map[workload.JobID]bool {
+	if len(queued) == 0 {
+		return nil
+	}
+	counts := map[workload.ServiceID]int{}
+	for _, id := range b.active {
+		if j, a, runs := b.attempt(id); runs && needed(j) && !b.needsSuccessor(j, *a) {
+			counts[j.Spec.Service()]++
+		}
+	}
+	slices.SortFunc(queued, func(x, y *state.Job) int { return cmp.Compare(x.ID, y.ID) })
+	extra := map[workload.JobID]bool{}
+	for _, j := range queued {
+		if service := j.Spec.Service(); needed(j) {
+			counts[service]++
+			extra[j.ID] = counts[service] > b.View.Services[service].Spec.Replicas.Min
+		}
+	}
+	return extra
+}
+
+// needsSuccessor reports whether a placed replica has stopped serving, or must leave its node.
+func (b *base) needsSuccessor(j *state.Job, a state.Attempt) bool {
+	node := b.View.Nodes.At(a.Devices[0].Node())
+	unready := a.Readiness.Startup > 0 && !a.Readiness.Ready
+	return unready || node.Silent || node.Drained() || b.relocations.replicas[j.ID] != nil
+}
+
+func (b *base) baseClaim(id workload.JobID) int64 { return b.ownClaim(b.View.Jobs.Ref(id)).base() }

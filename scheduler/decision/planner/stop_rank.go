@@ -2,16 +2,23 @@ package planner
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
+
+// maxUnsaved is the most run time that a job loses to an extra replica which bids no more.
+const maxUnsaved = time.Hour
 
 // stopRank decides who may stop whom. It depends neither on a job's width nor on its wait.
 type stopRank struct {
 	level   claimLevel
 	value   int64 // It is bid x priority, for one GPU.
 	replica bool  // Its service needs it.
+	extra   bool  // It waits as a replica above its service's minimum.
+	unsaved bool  // It runs, and a stop would lose more than maxUnsaved.
 	// payback is the time in which a waiting job must repay its victims' lost work.
 	payback workload.Instant
 	// passed is the value up to which a running job has rightly gone first, by its turn or a near deadline.
@@ -23,11 +30,12 @@ func ownRank(e *jobEntry, c claim) stopRank {
 }
 
 func (b *base) waitingRank(e *jobEntry, covered bool) stopRank {
-	rank := ownRank(e, b.ownClaimFrom(e.claim, e.job))
 	if covered {
-		rank.level = guaranteed
+		return stopRank{level: guaranteed, payback: b.horizon()}
 	}
+	rank := ownRank(e, b.ownClaimFrom(e.claim, e.job))
 	rank.payback = b.horizon()
+	rank.extra = b.extraReplicas[e.id] && !b.View.Keeps(legacy.PatientReplicas)
 	if rank.level == plain && e.job.Spec.Limits.Time > 0 {
 		rank.payback = min(rank.payback, max(runLeft(e.job, b.Wall), 1))
 	}
@@ -40,6 +48,7 @@ func (q *queue) runningRank(e *jobEntry) stopRank {
 	if q.owed[e.id] {
 		rank.level = guaranteed
 	}
+	rank.unsaved = !e.replica && int64(e.unsaved.at(q.Now)) > maxUnsaved.Milliseconds()
 	rank.passed = max(c.base(), int64(e.attempt.Passed))
 	if c.turn && !q.View.Has(state.FeatureStopCauses) { // The log cannot say whom it has passed.
 		rank.passed = maxBidMicro
@@ -56,10 +65,10 @@ func (s stopRank) outranks(victim stopRank) bool {
 		return s.value >= victim.value
 	case s.level != victim.level:
 		return s.level > victim.level
+	case s.extra && victim.unsaved, s.level == critical:
+		return s.value > victim.value
 	case s.replica && !victim.replica:
 		return s.value >= victim.value
-	case s.level == critical:
-		return s.value > victim.value
 	}
 	return s.value > victim.passed
 }
@@ -67,7 +76,7 @@ func (s stopRank) outranks(victim stopRank) bool {
 // compare orders waiting jobs, the higher rank last.
 func (s stopRank) compare(o stopRank) int {
 	order := cmp.Or(cmp.Compare(s.level, o.level), cmp.Compare(s.value, o.value))
-	return cmp.Or(order, workload.CompareBool(s.replica, o.replica))
+	return cmp.Or(order, workload.CompareBool(s.replica, o.replica), workload.CompareBool(o.extra, s.extra))
 }
 
 func (b *base) horizon() workload.Instant { return workload.Instant(b.horizonMinutes() * minuteMillis) }
