@@ -19,12 +19,11 @@ type dwell struct {
 	inventory *inventory
 	queue     *queue
 
-	locked []bool // by device: it keeps its dwell
-	lifted []bool // by class: a newly queued job may break the dwell of its devices
-	roomy  []bool // by kind of the queue: it found no room, and there is some now
-	// cappedClaims holds, by group, the strongest claim of a gang that waits for the power of its racks.
-	cappedClaims map[int]int64
-	freed        bool // a device left its dwell for a job
+	locked    []bool  // by device: it keeps its dwell
+	lifted    []bool  // by class: a newly queued job may break the dwell of its devices
+	roomy     []bool  // by kind of the queue: it found no room, and there is some now
+	topClaims []int64 // by group: the strongest claim that waits for it
+	freed     bool    // a device left its dwell for a job
 }
 
 // withinDwell reports whether a change is younger than the minimum dwell.
@@ -130,11 +129,8 @@ func newDwell(in *base, sites *sites, as *excluded, s *inventory, q *queue) *dwe
 			dw.lifted[ci] = dw.lifted[ci] || s.trains(k.spec, c)
 		}
 	}
-	dw.cappedClaims = q.cappedClaims(s)
 	opened := dw.openForRoom()
-	for group := range dw.cappedClaims { // The order does not matter for a set.
-		opened[group] = true
-	}
+	dw.topClaims = q.topClaims(s, opened)
 	for i, locked := range dw.locked {
 		if !locked {
 			continue
@@ -173,18 +169,16 @@ func (dw *dwell) openForRoom() []bool {
 	return opened
 }
 
-// cappedClaims finds the gangs that wait for power in groups of several classes. Miners and weaker jobs use their other racks
-// meanwhile, and get no dwell that would outlast the curtailment.
-func (q *queue) cappedClaims(s *inventory) map[int]int64 {
-	claims := map[int]int64{}
+// topClaims finds the strongest claim on each group. It also opens the groups of several classes in which a gang waits for
+// power. Miners use its other racks meanwhile, and get no dwell that would outlast the curtailment.
+func (q *queue) topClaims(s *inventory, opened []bool) []int64 {
+	claims := make([]int64, len(s.groups))
 	for _, k := range q.kins {
 		head := k.members[0]
-		if k.asked == 0 || narrowest(k.spec.Gang) == 1 || q.View.Jobs.Ref(head.id).Reason.Code != workload.CodeCap {
-			continue
-		}
 		for gi, g := range s.groups {
-			if len(g.classes) > 1 && s.trainsOn(k.spec, g) {
+			if k.asked > 0 && s.trainsOn(k.spec, g) {
 				claims[gi] = max(claims[gi], head.base)
+				opened[gi] = opened[gi] || len(g.classes) > 1 && narrowest(k.spec.Gang) > 1 && head.entry.job.Reason.Code == workload.CodeCap
 			}
 		}
 	}

@@ -77,6 +77,7 @@ func TestAJobIsProtectedForItsDwellOrWhileThePriceIsLost(t *testing.T) {
 
 func TestDrainsAndRequeuesAreNoPreemptions(t *testing.T) {
 	for code, want := range map[workload.Code]int{workload.CodeCap: 1, workload.CodeDrain: 0, workload.CodeRequeued: 0} {
-		expect.Equal(t, string(code), preemptions(&state.Job{Attempts: []state.Attempt{{Phase: workload.Preempted, Preempted: true, Reason: workload.Why(code)}}}), want)
+		a := state.Attempt{Phase: workload.Preempted, Preempted: true, Reason: workload.Why(code)}
+		expect.Equal(t, string(code), preemptions(&state.Job{Attempts: []state.Attempt{a}}), want)
 	}
 }

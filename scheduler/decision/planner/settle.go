@@ -33,7 +33,7 @@ func (s Submission) Settle() Outcome {
 	}
 	for round := 0; len(plan.Stops)+len(plan.Moves)+len(plan.Starts) > 0; round++ {
 		for _, stop := range plan.Stops {
-			if slices.Contains(b.active, stop.Job) && !s.last.Stops(stop.Job) {
+			if slices.Contains(b.active, stop.Job) && (s.last.Places(s.Job.ID) || !s.last.Stops(stop.Job)) { // The leader may be ahead.
 				out.Stops = append(out.Stops, stop.Job)
 			}
 		}

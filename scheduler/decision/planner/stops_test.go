@@ -273,3 +273,16 @@ func TestNoLowerBidStartsOnWhatAVictimWillTakeBack(t *testing.T) {
 	w.run()
 	w.wantUses(map[string]int{"job 1": 3, "job 3": 1})
 }
+
+func TestAHigherBidStartsWhenAProtectionEnds(t *testing.T) {
+	w := worldOfG1(t, 1)
+	victim := w.submit("protected", 1, "2", func(s *workload.Spec) { s.Limits.Protected = 10 * time.Second })
+	w.run()
+	rich := w.submit("rich", 1, "9")
+	w.settled()
+	w.pass(11 * time.Second)
+	w.decide()
+	expect.Equal(t, "stops by a trial behind the leader", w.round.TryQueued(w.s.View(), rich, w.at, w.at).Settle().Stops, []workload.JobID{victim})
+	w.run()
+	w.wantPhase(workload.Active, rich)
+}
