@@ -53,6 +53,7 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 			return nil, err
 		}
 	}
+	x.Evicts = visibleJobs(rights(ctx, v), v, x.Evicts)
 	m.BidUnknown = j.Phase == workload.Queued && !x.Tried
 	if len(x.Reasons) == 0 {
 		x.Reasons = []workload.Reason{reasonAt(j, wall)}

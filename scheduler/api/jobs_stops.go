@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
@@ -14,12 +15,14 @@ import (
 // maxNamedStops bounds the jobs that one sentence names.
 const maxNamedStops = 20
 
+func visibleJobs(r identity.Rights, v *state.View, ids []workload.JobID) []workload.JobID {
+	return slices.DeleteFunc(slices.Clone(ids), func(id workload.JobID) bool { return !r.Can(identity.See, subject(v.Jobs.At(id))) })
+}
+
 // describeStops returns those of some victims that the caller may see, and words that also count the others.
 func describeStops(r identity.Rights, v *state.View, victims []workload.JobID) (visible []string, text string) {
-	for _, id := range victims {
-		if r.Can(identity.See, subject(v.Jobs.At(id))) {
-			visible = append(visible, id.String())
-		}
+	for _, id := range visibleJobs(r, v, victims) {
+		visible = append(visible, id.String())
 	}
 	var parts []string
 	for _, id := range visible[:min(len(visible), maxNamedStops)] {

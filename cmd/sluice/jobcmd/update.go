@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
@@ -53,9 +54,14 @@ func updateCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			trials := 0
+			trials, typedMs := 0, req.GetTimeMs()
 			return changeEach(a, ids, func(id string) error {
 				req.Id, req.SkipTrial = id, trials >= maxTrials
+				if strings.HasPrefix(o.time, "+") {
+					if req.TimeMs, err = extendedLimit(cmd.Context(), c, id, typedMs); err != nil {
+						return err
+					}
+				}
 				j, err := c.UpdateJob(cmd.Context(), req)
 				if err != nil {
 					return err
@@ -70,7 +76,7 @@ func updateCommand(a *command.App) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&o.bid, "bid", "", `price of a GPU-hour, such as "2 USD/GPU-h"`)
 	flags.StringVar(&o.priority, "priority", "", "low, normal or high")
-	flags.StringVar(&o.time, "time", "", "limit on the total run time, such as 8h")
+	flags.StringVar(&o.time, "time", "", "limit on the total run time, such as 8h, or +1h for more; a job that has run longer ends at once")
 	flags.StringVar(&o.deadline, "deadline", "", "the time by which the job must end, such as 2026-12-01T18:30:00Z")
 	flags.Int64Var(&o.gpus, "gpus", 0, "new number of GPUs; only for a job that is not running")
 	flags.Int64Var(&o.perNode, "per-node", 0, "exact number of GPUs on each node; 0 = any spread")
@@ -117,6 +123,19 @@ func (o updateOptions) request(given func(flag string) bool) (req *sluicev1.Upda
 		return nil, "", cli.Usagef("sluice job update: no change specified").Hint(`sluice job update JOB --bid "2 USD/GPU-h"`)
 	}
 	return req, spec.Value.Currency, nil
+}
+
+// extendedLimit adds milliseconds to a job's time limit. A job without a limit keeps none.
+func extendedLimit(ctx context.Context, c *client.Client, id string, more int64) (*int64, error) {
+	j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
+	if err != nil {
+		return nil, err
+	}
+	spec, err := config.ParseJob("job", []byte(j.GetSpecYaml()))
+	if err != nil || spec.Limits.Time == 0 {
+		return new(int64(0)), err
+	}
+	return new(spec.Limits.Time.Milliseconds() + more), nil
 }
 
 // checkCurrency refuses a bid in another currency than the cluster's, since the request carries none.

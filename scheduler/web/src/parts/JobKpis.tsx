@@ -87,7 +87,7 @@ function Memory({ run }: { run: Attempt | undefined }) {
 function Safe({ j, run, now, currency }: { j: Job; run: Attempt | undefined; now: number; currency: string }) {
   const c = j.checkpoint;
   const broken = j.attempts.filter((a) => ['preempted', 'lost'].includes(a.phase)).length;
-  const lost = j.lost.device_ms ? `lost ${span(j.lost.device_ms)} of a GPU, ${amount(j.lost.micro, currency)}` : broken ? 'lost nothing' : '';
+  const lost = j.lost.device_ms ? `lost ${span(j.lost.device_ms)} of a GPU, ${amount(j.lost.micro, currency)}` : broken && c.at_ms ? 'lost nothing' : '';
   const hurt = [broken ? `${count(broken)} interruption${broken > 1 ? 's' : ''}` : '', lost].filter(Boolean).join(', ');
   if (!c.at_ms) return <Kpi label="Checkpoint" value={run ? <span className="mut">none</span> : none}>{hurt}</Kpi>;
   return <Kpi label="Checkpoint" value={over.includes(j.phase) ? `step ${count(c.step)}` : span(now - c.at_ms) + ' ago'}>{[over.includes(j.phase) ? '' : `step ${count(c.step)}`, c.bytes ? bytes(c.bytes) : '', hurt].filter(Boolean).join(', ')}</Kpi>;

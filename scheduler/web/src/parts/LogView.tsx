@@ -97,7 +97,7 @@ export function LogView({ id, attempts }: { id: string; attempts: Attempt[] }) {
     <section className="card" aria-label="Log">
       <header>
         <h2>Log</h2>
-        <span className="mut sm">{log.size ? bytes(log.size) : ''}{log.ended ? ', ended' : ''}</span>
+        <span className="mut sm">{[log.size ? bytes(log.size) : '', log.ended ? 'ended' : ''].filter(Boolean).join(', ')}</span>
         {attempts.length > 1 ? (
           <NativeSelect size="xs" aria-label="Attempt" value={String(chosen)} onChange={(e) => choose(Number(e.currentTarget.value))}
             data={[{ value: '0', label: 'newest attempt' }, ...[...attempts].reverse().map(({ number: n }) => ({ value: String(n), label: `attempt ${n}` }))]} />
