@@ -37,7 +37,7 @@ func (rb *gangHoldBuilder) admitOne(k *kin, m member, free []int) {
 		return
 	}
 	held := map[int]int{} // The keys are classes.
-	outbids := true       // It waits only for the turn of lower bids, which cannot start yet.
+	outbids := true       // It waits only for the turn of lower bids.
 	for _, h := range rb.holds {
 		if stronger(h.by, m) >= 0 || !rb.inventory.suits(k.spec, rb.inventory.classes[h.class]) {
 			continue
@@ -48,7 +48,7 @@ func (rb *gangHoldBuilder) admitOne(k *kin, m member, free []int) {
 		if sharesTurn(h.by, m) || rb.endsBefore(m.entry.job, h.at) {
 			continue
 		}
-		outbids = outbids && h.by.level == plain && h.by.base < m.base && h.free < h.width
+		outbids = outbids && h.yieldsTo(m)
 		for ci, kept := range h.kept { // The order does not matter for sums.
 			held[ci] += kept
 		}
@@ -72,6 +72,13 @@ func (rb *gangHoldBuilder) admitOne(k *kin, m member, free []int) {
 			free[ci] -= min(widest(k.spec.Gang), room)
 		}
 	}
+}
+
+// yieldsTo reports whether a higher bid may pass a hold. It might take the free devices instead of a victim's, so that ends
+// when the holder can start, or has had its turn for a day.
+func (h hold) yieldsTo(m member) bool {
+	patient := h.free < h.width && int64(h.by.turn) < 2*turnAfter.Milliseconds()
+	return h.by.level == plain && h.by.base < m.base && (h.free == 0 || patient)
 }
 
 // sharesTurn reports whether two equal jobs got their turns within a day. Neither holds devices from the other, or an

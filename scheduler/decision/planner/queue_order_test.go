@@ -63,3 +63,16 @@ func TestAnUpgradedClusterExtendsAnyJob(t *testing.T) {
 		expect.Equal(t, "overtaken with "+keys, Overtaken(w.s.View(), id, 48*time.Hour, w.at), want)
 	}
 }
+
+func TestHigherBidsTakeNoGatheredGPUAfterTwoDays(t *testing.T) {
+	for waited, want := range map[time.Duration]workload.Phase{30 * time.Hour: workload.Active, 50 * time.Hour: workload.Queued} {
+		w := worldOfG1(t, 2)
+		w.submit("in-the-way", 1, "1", savesOften)
+		w.run()
+		w.submit("gang", 2, "1")
+		w.pass(waited)
+		id := w.submit("rich", 1, "3")
+		w.run()
+		w.wantPhase(want, id)
+	}
+}

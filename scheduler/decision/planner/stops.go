@@ -127,7 +127,7 @@ func (c *stopCheck) takesGuaranteedRoom(victim *jobEntry) bool {
 func (c *stopCheck) losesMoney(id workload.JobID) bool {
 	b := c.Board
 	pos, offered := b.offering.jobAt[id]
-	if !offered {
+	if !offered || c.wouldBeReplaced(pos) {
 		return false
 	}
 	job := b.Problem.Jobs[pos]
@@ -141,6 +141,22 @@ func (c *stopCheck) losesMoney(id workload.JobID) bool {
 		return true
 	}
 	return !c.dwells && !b.outbidsMiners(job.Current, map[int64]int64{})
+}
+
+// wouldBeReplaced reports whether a victim counts for a minimum that would start the next job at a loss, or that may just
+// have started this one again. A price then forbids no restart, so such stops would not end.
+func (c *stopCheck) wouldBeReplaced(pos int) bool {
+	b, e := c.Board, c.Board.offering.entries[pos]
+	f := b.Problem.Jobs[pos].Current
+	zone := b.Problem.Classes[b.Problem.Offers[f].Class].Zone
+	for i, row := range b.Problem.Rows {
+		counts := row.Kind == decide.RowPower && b.zones.below(zone, row.Zones[0]) || b.rows[i].goal != nil && b.countsOffer(b.countedBy(i), f)
+		if counts && row.Sense == decide.AtLeast {
+			resumed := !b.terms.later && b.resumedLately(e) && b.Now < e.attempt.Created+b.horizon()
+			return resumed || c.compareShort(c.proposed) > 0
+		}
+	}
+	return false
 }
 
 // backsOff reports whether a job is safe from a row. It also is if it would stop in the place of a lower rank that backs

@@ -286,3 +286,22 @@ func TestAHigherBidStartsWhenAProtectionEnds(t *testing.T) {
 	w.run()
 	w.wantPhase(workload.Active, rich)
 }
+
+// The job loses money, and runs whenever no better one meets the minimum.
+func TestAJobThatResumesForAMinimumStaysForAHorizon(t *testing.T) {
+	w := worldOfG1(t, 2, targetHaving("use: training, measure: devices, min: 1 GPUs"))
+	id := w.submit("loses", 1, "0.002", savesOften, func(s *workload.Spec) { s.Limits.Protected = time.Minute })
+	for _, want := range []workload.Phase{workload.Queued, workload.Active} {
+		w.run()
+		w.submit("pays", 1, "1", limit(2*time.Hour))
+		w.run()
+		w.pass(11 * time.Minute)
+		w.run()
+		w.wantPhase(want, id)
+		w.pass(time.Hour)
+		w.run()
+		w.wantPhase(workload.Queued, id)
+		w.pass(time.Hour)
+		w.run()
+	}
+}
