@@ -30,7 +30,7 @@ func TestAnOldReplicaYieldsToASlightlyBetterBid(t *testing.T) {
 	// Waiting does not raise a replica's claim.
 	w.pass(72 * time.Hour)
 	if got := Compose(w.s.View(), w.s.Policy, w.at, w.at).claimOf(w.s.Jobs.Ref(replica)).turn; got {
-		t.Errorf("got the age %d, want 0", got)
+		t.Error("got a turn for the replica, want none")
 	}
 }
 
