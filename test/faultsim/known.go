@@ -20,6 +20,7 @@ type knownFailure struct {
 var knownFailures = []knownFailure{
 	{"a cap keeps a GPU from measuring its better coin", rulePlan, missesTrialUnderCap},
 	{"a hung canary keeps the place that a replica has left to it", ruleReplaces, hasHungCanary},
+	{"a job stops for a bid that a foreign process keeps from its GPU", ruleStopCause, stopsBesideForeign},
 }
 
 // missesTrialUnderCap accepts a better net from a coin that a capped GPU has never measured. A trial displaces no
@@ -44,6 +45,13 @@ func hasHungCanary(w *world, violation string) bool {
 		}
 		svc, exists := w.recordOf(m.proc.service())
 		return exists && m.proc.run.Train.Spec.Replica.Revision > svc.Serving().Number
+	})
+}
+
+// stopsBesideForeign accepts a stop in vain. The planner lets no foreign process protect a job, or any owner could start one.
+func stopsBesideForeign(w *world, violation string) bool {
+	return slices.ContainsFunc(w.machines(), func(m *machine) bool {
+		return m.trains() && m.record().Foreign != "" && strings.Contains(violation, fmt.Sprintf(`job %d stops for the cause "rank"`, m.use().job.ID))
 	})
 }
 

@@ -17,6 +17,15 @@ var knownScenarios = map[string]func(s scenario, north *site){
 		s.playFor(10 * time.Second)
 		s.addNode("n2", north, "", g2.times(2)...)
 	},
+	"a job stops for a bid that a foreign process keeps from its GPU": func(s scenario, north *site) {
+		m := s.addNode("n1", north, "", g1).machines[0]
+		s.addEndless("default", 1, payingBid)
+		s.playFor(time.Minute)
+		m.rented = true
+		s.addEndless("default", 1, 3*payingBid)
+		s.playFor(time.Minute)
+		m.rented = false
+	},
 	"a hung canary keeps the place that a replica has left to it": func(base scenario, north *site) {
 		s := served{base, &service{name: "chat", gpus: 1, min: 2, max: 2, demand: 1}}
 		s.addNode("n1", north, "", g1.simulated().times(2)...)
