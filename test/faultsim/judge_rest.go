@@ -60,6 +60,9 @@ type preemptions struct {
 
 // isInput reports whether a command tells the planner something that its own plans have not caused.
 func isInput(c state.Command) bool {
+	if c.Data != nil && c.Data.Cache != nil { // A node that has fetched a job's inputs opens a place to it.
+		return true
+	}
 	return c.Request != "" || c.Policy != nil || c.Orders != nil || c.Node != nil || c.Devices != nil || c.Silent != nil || c.Lost != nil || c.Readings != nil
 }
 

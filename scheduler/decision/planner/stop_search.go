@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -174,7 +175,26 @@ func (s *stopSearch) serveRanks(pinned *Round) *Round {
 		}
 		return s.fill(trial)
 	}
-	return pinned
+	return s.serveGuarantees(pinned)
+}
+
+// serveGuarantees allows the proposed stops for covered jobs that no trial could start. A minimum may need other jobs on the
+// rest of a victim's devices.
+func (s *stopSearch) serveGuarantees(pinned *Round) *Round {
+	check, before := s.check(s.proposed, &servedRow{}), len(s.allowed)
+	check.successors = slices.DeleteFunc(check.successors, func(id workload.JobID) bool { return !s.first.queue.owed[id] || pinned.Places(id) })
+	isCovered := func(id workload.JobID) bool { return slices.Contains(check.successors, id) }
+	for _, id := range s.proposed.preempted() {
+		stop, _ := check.mayStop(id)
+		if stop.cause == state.StopRank && slices.ContainsFunc(s.proposed.takersOf(*s.first.entryOf(id).attempt), isCovered) {
+			s.allowed[id] = stop
+		}
+	}
+	if len(s.allowed) == before {
+		return pinned
+	}
+	result := s.try(stopTerms{}, noJob)
+	return pinned.choose(result, forLimits, result.guaranteesKept(s.first) > pinned.guaranteesKept(s.first))
 }
 
 // fill lets other jobs start beside a trial's successors. They wait for the next round if one would take a successor's

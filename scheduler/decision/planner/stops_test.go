@@ -305,3 +305,13 @@ func TestAJobThatResumesForAMinimumStaysForAHorizon(t *testing.T) {
 		w.run()
 	}
 }
+
+func TestAGuaranteeStartsIfAnotherJobKeepsTheMinimum(t *testing.T) {
+	w := worldOfG1(t, 2, tenant("lab", 1, 0), targetHaving("use: training, measure: devices, min: 2 GPUs"))
+	victim := w.submit("victim", 2, "1", limit(10*time.Hour))
+	w.run()
+	filler, covered := w.submit("filler", 1, "1", limit(time.Hour)), w.submit("covered", 1, "1", of("lab"))
+	w.run()
+	w.wantPhase(workload.Active, filler, covered)
+	expect.Equal(t, "causes", w.causes(victim), []state.StopCause{state.StopRank})
+}
