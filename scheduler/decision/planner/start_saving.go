@@ -3,6 +3,7 @@ package planner
 import (
 	"slices"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -39,8 +40,12 @@ func newSaving(as *excluded, s *inventory, q *queue) (out savingJobs) {
 			out.jobs = append(out.jobs, j)
 		}
 	}
-	if out.jobs != nil {
-		out.free = s.freeDevices(as)
+	if out.jobs == nil {
+		return out
+	}
+	out.free = s.freeDevices(as)
+	for range s.Policy.OfKind(config.KindTarget) { // A target may keep the free devices from jobs.
+		clear(out.free)
 	}
 	return out
 }

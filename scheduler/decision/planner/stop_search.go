@@ -101,11 +101,14 @@ func (s *stopSearch) try(narrow stopTerms, open func(*jobEntry) bool) *Round {
 }
 
 func (s *stopSearch) check(r *Round, row *servedRow) *stopCheck {
-	c := &stopCheck{Round: r, stopSearch: s, keptDraw: r.keptJobDraw(), dwells: r.keepsDwellUnderCap(), row: row}
+	return &stopCheck{Round: r, stopSearch: s, successors: r.startingIDs(), keptDraw: r.keptJobDraw(), dwells: r.keepsDwellUnderCap(), row: row}
+}
+
+func (r *Round) startingIDs() (ids []workload.JobID) {
 	for _, pos := range r.startingJobs() {
-		c.successors = append(c.successors, r.Board.offering.jobs[pos])
+		ids = append(ids, r.Board.offering.jobs[pos])
 	}
-	return c
+	return ids
 }
 
 // causes asks mayStop about a round's new victims, and reports whether it allows all.
@@ -169,7 +172,7 @@ func (s *stopSearch) serveRanks(pinned *Round) *Round {
 			narrow.successors[id] = own.compare(rank) >= 0 && own.payback >= rank.payback
 		}
 		trial := s.try(narrow, func(e *jobEntry) bool { return rank.outranks(b.queue.runningRank(e)) })
-		starts := s.check(trial, nil).successors
+		starts := trial.startingIDs()
 		if pinned.countStarts(starts) == len(starts) || !s.allowAll(trial, &servedRow{}) {
 			continue
 		}
@@ -202,7 +205,7 @@ func (s *stopSearch) serveGuarantees(pinned *Round) *Round {
 func (s *stopSearch) fill(trial *Round) *Round {
 	b, filled := s.first, s.try(stopTerms{successors: trial.Board.terms.successors}, noJob)
 	lowest := int64(math.MaxInt64)
-	for _, id := range s.check(filled, nil).successors {
+	for _, id := range filled.startingIDs() {
 		if !trial.Places(id) {
 			lowest = min(lowest, b.baseClaim(id))
 		}

@@ -315,3 +315,16 @@ func TestAGuaranteeStartsIfAnotherJobKeepsTheMinimum(t *testing.T) {
 	w.wantPhase(workload.Active, filler, covered)
 	expect.Equal(t, "causes", w.causes(victim), []state.StopCause{state.StopRank})
 }
+
+func TestUnderATargetAVictimWaitsForAStrongerOneThatSaves(t *testing.T) {
+	w := worldOfG1(t, 6, targetHaving("use: training, measure: devices, max: 2 GPUs"))
+	weak := w.submit("weak", 1, "1")
+	w.run()
+	w.submit("strong", 2, "5", func(s *workload.Spec) { s.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2, Step: 1} })
+	w.run()
+	w.wantPhase(workload.Queued, weak)
+	w.submit("rich", 1, "50")
+	w.step()
+	w.step()
+	w.wantPhase(workload.Queued, weak)
+}
