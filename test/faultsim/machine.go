@@ -187,7 +187,7 @@ func (m *machine) sample() workload.Sample {
 	}
 	now := m.does()
 	if m.foundHashing && m.order() != nil {
-		m.foundHashing = m.n.w.now-m.started < 6*time.Second
+		m.foundHashing = m.proc == nil || m.n.w.now-m.proc.began < 6*time.Second // Without work, started moves on.
 		now = m.steady(m.order().Algorithm)
 	}
 	if !m.practice {
