@@ -71,6 +71,9 @@ func GetsWholeGPU(m *pb.SubmitJobResponse) bool {
 	return m.GetWholeGpu() || slices.ContainsFunc(m.GetWarnings(), func(text string) bool { return strings.HasPrefix(text, "gang.part: ") })
 }
 
+// StopsWarning begins the warning that names the jobs which a submission stops.
+const StopsWarning = "its start stops "
+
 // VerdictOf returns the reason for a turn without its figures. An older server sends only
 // the whole sentence.
 func VerdictOf(m *pb.PlannedTurn) string {

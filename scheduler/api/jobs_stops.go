@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -43,7 +44,7 @@ func (o *operator) warnOfStops(ctx context.Context, v *state.View, spec workload
 		return nil
 	}
 	_, text := describeStops(rights(ctx, v), v, victims)
-	return []string{"its start stops " + text}
+	return []string{wire.StopsWarning + text}
 }
 
 // stoppedFor lists the jobs that have given way to a job between two views.

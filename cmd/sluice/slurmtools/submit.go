@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -131,12 +132,17 @@ func (a *app) testOnly(ctx context.Context, c *client.Client, j slurm.Job) error
 
 // submit submits one document.
 func (a *app) submit(ctx context.Context, c *client.Client, document, name string, dry bool) (*sluicev1.SubmitJobResponse, error) {
-	resp, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.env, &sluicev1.SubmitJobRequest{Document: document, File: name, DryRun: dry, Expected: a.dryRunJob != nil}))
+	resp, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.env, &sluicev1.SubmitJobRequest{Document: document, File: name, DryRun: dry, Expected: !dry || a.dryRunJob != nil}))
 	if a.dryRunJob != nil && resp.GetJob() != nil {
 		a.dryRunJob = resp.GetJob()
 	}
 	if wire.GetsWholeGPU(resp) {
 		fmt.Fprintln(a.err, "warning: --gres: the fleet has no part that fits, so the job gets a whole GPU and pays for it")
+	}
+	for _, text := range resp.GetWarnings() {
+		if strings.HasPrefix(text, wire.StopsWarning) {
+			fmt.Fprintln(a.err, "warning:", clean(text))
+		}
 	}
 	return resp, err
 }

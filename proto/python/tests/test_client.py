@@ -80,6 +80,13 @@ def test_a_repeated_submission_is_one_request(server: Server) -> None:
     assert len({query["request_id"][0] for query in server.queries}) == 1
 
 
+def test_a_submission_logs_the_jobs_that_it_stops(server: Server, caplog: pytest.LogCaptureFixture) -> None:
+    server.answers = [(200, '{"id": "7", "warnings": ["its start stops job 2"]}')]
+    server.client().submit("kind: Job")
+    assert server.queries[0]["expected"] == ["true"]
+    assert caplog.messages == ["job 7: its start stops job 2"]
+
+
 def test_a_refusal_is_not_repeated(server: Server) -> None:
     server.answers = [refusal(404, "not_found")]
     with pytest.raises(sluice.Error) as caught:

@@ -6,6 +6,7 @@ import base64
 import hashlib
 import http.client
 import json
+import logging
 import math
 import os
 import ssl
@@ -168,8 +169,9 @@ class Client:
         """Submits a Job, given as YAML text, a Path or a dict, and returns its id.
 
         Calls with the same `request_id` submit one job, however often a pipeline repeats them.
+        The logger "sluice" gets the server's warnings, such as the jobs that this one stops.
         """
-        query = {"request_id": request_id or uuid.uuid4().hex}
+        query = {"request_id": request_id or uuid.uuid4().hex, "expected": "true"}
         if isinstance(document, Path):
             query["file"] = str(document)
             body = document.read_bytes()
@@ -177,7 +179,10 @@ class Client:
             body = document.encode()
         else:
             body = json.dumps(dict(document), ensure_ascii=False).encode()
-        return str(self._call("jobs", query, body)["id"])
+        answer = self._call("jobs", query, body)
+        for text in answer.get("warnings", ()):
+            logging.getLogger("sluice").warning("job %s: %s", answer["id"], text)
+        return str(answer["id"])
 
     def status(self, job: str) -> JobStatus:
         """Returns a job as it is now."""
