@@ -203,7 +203,7 @@ mutants:
 mutate:
 	@$(PRIVATE) $(GO) run ./test/tools/mutate -range "$(RANGE)" -n $(or $(N),40) -seed $(or $(SEED),0) -only "$(ONLY)" $(ARGS) $(or $(PACKAGES),$(if $(RANGE),./...,$(RULES)))
 # RULES hold the rules of money, safety and rights. Without RANGE and PACKAGES, the draw is from all their lines.
-RULES = ./agent/{guest,reconcile,supervise} ./workload/payout ./scheduler/auth/... ./scheduler/model/{ledger,state,tariff} \
+RULES = ./agent/{guest,reconcile,device/supervise} ./workload/payout ./scheduler/auth/... ./scheduler/model/{ledger,state,tariff} \
   ./scheduler/decision/{admission,headroom,leader,nodeplan,planner,scaling} ./scheduler/report/{proof,settle}
 
 ##@ Measure

@@ -21,11 +21,11 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/supervise"
 	"github.com/sluice-project/sluice/agent/guest"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
-	"github.com/sluice-project/sluice/agent/supervise"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"

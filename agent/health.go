@@ -10,7 +10,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/health"
-	"github.com/sluice-project/sluice/agent/nodepower"
+	"github.com/sluice-project/sluice/agent/device/nodepower"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/checkup"
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/checkup"
 	"github.com/sluice-project/sluice/agent/device/health"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"

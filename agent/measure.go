@@ -18,7 +18,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/rate"
-	"github.com/sluice-project/sluice/agent/minerapi"
+	"github.com/sluice-project/sluice/agent/mining/minerapi"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/cuda"

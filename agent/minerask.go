@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/oneshot"
+	"github.com/sluice-project/sluice/agent/mining/oneshot"
 	"github.com/sluice-project/sluice/workload/mining"
 )
 

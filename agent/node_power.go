@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/nodepower"
+	"github.com/sluice-project/sluice/agent/device/nodepower"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/atomicfile"
 	"github.com/sluice-project/sluice/workload/pace"

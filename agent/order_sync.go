@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/batch"
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/runner/batch"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 

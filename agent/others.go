@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/claim"
+	"github.com/sluice-project/sluice/agent/guest/claim"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/workload"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/diversion"
+	"github.com/sluice-project/sluice/agent/mining/diversion"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/mining"

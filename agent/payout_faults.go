@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/sluice-project/sluice/agent/diversion"
+	"github.com/sluice-project/sluice/agent/mining/diversion"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/workload"
 )

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/startup"
-	"github.com/sluice-project/sluice/agent/diversion"
+	"github.com/sluice-project/sluice/agent/mining/diversion"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum/practice"
 	"github.com/sluice-project/sluice/agent/reconcile"
-	"github.com/sluice-project/sluice/agent/stratum"
-	"github.com/sluice-project/sluice/agent/stratum/practice"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/test/wait"

@@ -13,10 +13,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sluice-project/sluice/agent/diversion"
+	"github.com/sluice-project/sluice/agent/device/worklog"
+	"github.com/sluice-project/sluice/agent/mining/diversion"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner/shim"
-	"github.com/sluice-project/sluice/agent/worklog"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -2,8 +2,8 @@ package agent
 
 import (
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/supervise"
 	"github.com/sluice-project/sluice/agent/reconcile"
-	"github.com/sluice-project/sluice/agent/supervise"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -3,8 +3,8 @@ package agent
 import (
 	"time"
 
+	"github.com/sluice-project/sluice/agent/device/worklog"
 	"github.com/sluice-project/sluice/agent/reconcile"
-	"github.com/sluice-project/sluice/agent/worklog"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/claim"
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/guest/claim"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/device/supervise"
 	"github.com/sluice-project/sluice/agent/reconcile"
-	"github.com/sluice-project/sluice/agent/supervise"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/device/supervise"
+	"github.com/sluice-project/sluice/agent/device/worklog"
 	"github.com/sluice-project/sluice/agent/reconcile"
-	"github.com/sluice-project/sluice/agent/supervise"
-	"github.com/sluice-project/sluice/agent/worklog"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/model/state"

@@ -1,7 +1,7 @@
 package faultsim
 
 import (
-	"github.com/sluice-project/sluice/agent/liveness"
+	"github.com/sluice-project/sluice/agent/runner/liveness"
 	"github.com/sluice-project/sluice/workload"
 )
 

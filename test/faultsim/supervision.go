@@ -3,8 +3,8 @@ package faultsim
 import (
 	"time"
 
+	"github.com/sluice-project/sluice/agent/device/supervise"
 	"github.com/sluice-project/sluice/agent/reconcile"
-	"github.com/sluice-project/sluice/agent/supervise"
 	"github.com/sluice-project/sluice/workload"
 )
 

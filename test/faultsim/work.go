@@ -3,7 +3,7 @@ package faultsim
 import (
 	"slices"
 
-	"github.com/sluice-project/sluice/agent/worklog"
+	"github.com/sluice-project/sluice/agent/device/worklog"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"

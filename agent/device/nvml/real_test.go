@@ -7,8 +7,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/sluice-project/sluice/agent/checkup"
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/checkup"
 	"github.com/sluice-project/sluice/agent/device/devicetest"
 )
 

@@ -3,7 +3,7 @@ package serial
 import (
 	"time"
 
-	"github.com/sluice-project/sluice/agent/minerapi"
+	"github.com/sluice-project/sluice/agent/mining/minerapi"
 )
 
 func (m *Miner) summary(now time.Time) minerapi.Summary {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/agent/device/serial/bm"
-	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
 )
 
 // The worked share: a real job, the frame a BM1370 was given for it, the frame

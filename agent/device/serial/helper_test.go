@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/serial/emulate"
-	"github.com/sluice-project/sluice/agent/stratum"
-	"github.com/sluice-project/sluice/agent/stratum/practice"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum/practice"
 )
 
 // emulated starts a chain that ends with the test.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device/serial/bm"
 	"github.com/sluice-project/sluice/agent/device/serial/emulate"
-	"github.com/sluice-project/sluice/agent/stratum"
-	"github.com/sluice-project/sluice/agent/stratum/practice"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum/practice"
 	"github.com/sluice-project/sluice/test/wait"
 )
 

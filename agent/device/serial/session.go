@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/serial/bm"
-	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/sluice-project/sluice/agent/device/serial/bm"
-	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
 )
 
 // work is what the chips have been given and what came of it. It is pure: one

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sluice-project/sluice/agent/liveness"
+	"github.com/sluice-project/sluice/agent/runner/liveness"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-project/sluice/agent/liveness"
+	"github.com/sluice-project/sluice/agent/runner/liveness"
 	"github.com/sluice-project/sluice/workload"
 )
 

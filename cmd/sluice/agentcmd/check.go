@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/agent"
-	"github.com/sluice-project/sluice/agent/checkup"
+	"github.com/sluice-project/sluice/agent/device/checkup"
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"

@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/sluice-project/sluice/agent"
-	"github.com/sluice-project/sluice/agent/nodepower"
+	"github.com/sluice-project/sluice/agent/device/nodepower"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/workload"
 )

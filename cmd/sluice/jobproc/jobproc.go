@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/sluice-project/sluice/agent/batch"
+	"github.com/sluice-project/sluice/agent/runner/batch"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload/slurm"
 )

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent/minerapi"
+	"github.com/sluice-project/sluice/agent/mining/minerapi"
+	"github.com/sluice-project/sluice/agent/mining/stratum/practice"
 	"github.com/sluice-project/sluice/agent/runner/trainee"
-	"github.com/sluice-project/sluice/agent/stratum/practice"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/workload"

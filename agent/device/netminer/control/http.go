@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
-	"github.com/sluice-project/sluice/agent/oneshot"
+	"github.com/sluice-project/sluice/agent/mining/oneshot"
 	"github.com/sluice-project/sluice/workload"
 )
 

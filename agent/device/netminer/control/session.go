@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
-	"github.com/sluice-project/sluice/agent/minerapi"
-	"github.com/sluice-project/sluice/agent/supervise"
+	"github.com/sluice-project/sluice/agent/device/supervise"
+	"github.com/sluice-project/sluice/agent/mining/minerapi"
 	"github.com/sluice-project/sluice/workload"
 )
 

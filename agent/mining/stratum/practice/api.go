@@ -3,7 +3,7 @@ package practice
 import (
 	"time"
 
-	"github.com/sluice-project/sluice/agent/minerapi"
+	"github.com/sluice-project/sluice/agent/mining/minerapi"
 )
 
 const minerAgent = "sluice-practice/1"

@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
 )
 
 // TokenEnv names the environment variable with the bearer token. The

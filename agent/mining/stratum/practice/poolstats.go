@@ -4,7 +4,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
 )
 
 // PoolStats are the pool's books since it started.

@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
 )
 
 // vardiff steers one session towards a share every interval. It works in

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
 	"github.com/sluice-project/sluice/test/wait"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"hash"
 
-	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
 )
 
 // scanner hashes the nonces of one work. The first 64 of the 80 header bytes

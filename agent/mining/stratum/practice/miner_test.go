@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/minerapi"
-	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/agent/mining/minerapi"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
 	"github.com/sluice-project/sluice/test/wait"
 )
 

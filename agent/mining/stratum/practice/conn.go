@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
 )
 
 // Bounds on one session.

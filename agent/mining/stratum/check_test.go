@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/stratum"
-	"github.com/sluice-project/sluice/agent/stratum/practice"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum/practice"
 	"github.com/sluice-project/sluice/workload"
 )
 

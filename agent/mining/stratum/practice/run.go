@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/minerapi"
+	"github.com/sluice-project/sluice/agent/mining/minerapi"
 	"github.com/sluice-project/sluice/workload/pace"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/startup"
-	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/agent/mining/stratum"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )

@@ -194,7 +194,7 @@ func placed(t *testing.T, k *keeper, l Launch) *step {
 // The commands that the page on checkpointing names for each launcher start one process
 // on each GPU of a job, which all know of one another.
 func TestLaunchersFindRanksAndGPUs(t *testing.T) {
-	page, err := os.ReadFile("../../docs/jobs/checkpointing.md")
+	page, err := os.ReadFile("../../../docs/jobs/checkpointing.md")
 	if err != nil {
 		t.Fatal(err)
 	}
