@@ -634,9 +634,11 @@ func TestDriverTroubleIsSaidOnce(t *testing.T) {
 type brokenDriver struct{ device.Driver }
 
 func (brokenDriver) Name() string { return "broken" }
+
 func (brokenDriver) Discover(context.Context) ([]workload.Device, error) {
 	return nil, workload.Errorf(workload.Unavailable, "no driver on this node")
 }
+
 func (brokenDriver) Close() error { return nil }
 
 func TestC9FullDiskStopsNothingAndStartsNothing(t *testing.T) {

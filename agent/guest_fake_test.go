@@ -167,7 +167,8 @@ func (g *fakeGuest) call(f func()) error {
 	return nil
 }
 
-func (g *fakeGuest) Open(context.Context) error  { return g.call(func() { g.open = true }) }
+func (g *fakeGuest) Open(context.Context) error { return g.call(func() { g.open = true }) }
+
 func (g *fakeGuest) Close(context.Context) error { return g.call(func() { g.open = false }) }
 
 func (g *fakeGuest) Inspect(context.Context) (node guest.Node, err error) {
@@ -241,8 +242,11 @@ func (r remoteGuest) send(c GuestCall) error {
 }
 
 func (r remoteGuest) Inspect(context.Context) (guest.Node, error) { return r.do(GuestCall{}) }
-func (r remoteGuest) Open(context.Context) error                  { return r.send(GuestCall{Verb: "open"}) }
-func (r remoteGuest) Close(context.Context) error                 { return r.send(GuestCall{Verb: "close"}) }
+
+func (r remoteGuest) Open(context.Context) error { return r.send(GuestCall{Verb: "open"}) }
+
+func (r remoteGuest) Close(context.Context) error { return r.send(GuestCall{Verb: "close"}) }
+
 func (r remoteGuest) Evict(_ context.Context, work []guest.Work, urgent bool) error {
 	return r.send(GuestCall{Verb: "evict", Work: work, Urgent: urgent})
 }

@@ -39,6 +39,7 @@ func newPatient() *patient {
 func (p *patient) with(f func()) { p.mu.Lock(); defer p.mu.Unlock(); f() }
 
 func (p *patient) Name() string { return "patient" }
+
 func (p *patient) Discover(context.Context) ([]workload.Device, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -55,6 +56,7 @@ func (p *patient) Discover(context.Context) ([]workload.Device, error) {
 	}
 	return list, nil
 }
+
 func (p *patient) Sample(_ context.Context, uuid string) (workload.Sample, error) {
 	s := workload.UnknownSample("", 1)
 	if uuid == "GPU-a" {
@@ -77,21 +79,26 @@ func (p *patient) Sample(_ context.Context, uuid string) (workload.Sample, error
 	})
 	return s, err
 }
+
 func (p *patient) Close() error { return nil }
+
 func (p *patient) SetUse(uuid string, a device.Activity) {
 	p.with(func() { p.busy[uuid] = a.Use })
 }
+
 func (p *patient) Processes(_ context.Context, uuid string) ([]int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.pids[uuid], nil
 }
+
 func (p *patient) Reset(_ context.Context, uuid string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.resets = append(p.resets, uuid+" "+string(p.busy[uuid]))
 	return nil
 }
+
 func (p *patient) SelfTest(context.Context, string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -100,6 +107,7 @@ func (p *patient) SelfTest(context.Context, string) error {
 	}
 	return nil
 }
+
 func (p *patient) Watch(ctx context.Context, tell func(device.Fault)) error {
 	for {
 		select {

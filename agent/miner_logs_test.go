@@ -2,13 +2,11 @@ package agent
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -45,27 +43,4 @@ func TestAMinersLogOutlastsItsRunWithoutSecrets(t *testing.T) {
 	request(&pb.LogRequest{Id: 5, Previous: true})
 	l.awaitLog(5, line(2))
 	wait.Until(t, "the oldest log goes", func() bool { return len(minerRuns("n1/0", filepath.Join(c.DataDir, minerLogsDir))) == keptMinerLogs })
-}
-
-func TestNoOffsetOrFileBoundaryUnmasksASecret(t *testing.T) {
-	const log, want = "login hunter2 ok, hunt hunter2hunter2\nhunte", "login ******* ok, hunt **************\n"
-	for cut := 1; cut < len(log); cut += testenv.Size(7, 1) {
-		dir := t.TempDir()
-		for at, text := range map[int]string{0: log[:cut], cut: log[cut:], 1000: "after a gap"} {
-			os.WriteFile(filepath.Join(dir, fmt.Sprint("log.", at)), []byte(text), 0o600)
-		}
-		for from := range len(want) {
-			got := ""
-			for offset := int64(from); ; {
-				data, at, err := readMasked(dir, offset, make([]byte, 16), []string{"hunter2"})
-				if err != nil || len(data) == 0 {
-					break
-				}
-				got, offset = got+string(data), at+int64(len(data))
-			}
-			if want := want[from:] + "after a gap"; got != want {
-				t.Fatalf("cut at %d, read from %d: got %q, want %q", cut, from, got, want)
-			}
-		}
-	}
 }

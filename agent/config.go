@@ -1,0 +1,146 @@
+package agent
+
+import (
+	"crypto/rand"
+	"crypto/tls"
+	"log/slog"
+	"math/big"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/guest"
+	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/serverlist"
+)
+
+// Config of an Agent.
+type Config struct {
+	Node    workload.NodeID
+	Site    workload.SiteName
+	Hall    workload.HallName
+	Rack    workload.RackName
+	Address string // host by which other nodes reach this one
+	// Interface has that address. It is set only if the host name does not lead other nodes here.
+	Interface string
+	Version   string
+	Cluster   string
+	// VerifyPlan checks a plan's signature; one that fails is refused.
+	VerifyPlan func(body, signature []byte, now time.Time) error
+	DataDir    string
+	Servers    []string // host:port, any of the cluster's
+	// TLS is asked for each connection, so that a renewed certificate is used.
+	// Without it the session is plain text, which Plaintext must allow.
+	TLS       func() (*tls.Config, error)
+	Plaintext bool // for tests over loopback
+	// Trusts is told the digest of the authorities that the node shall go by, and returns
+	// that of those which it does; nil: it is asked by nobody.
+	Trusts  func(wanted []byte) []byte
+	Drivers []device.Driver
+	// KeepLogs is how long the logs and working directories of ended jobs stay; 0 means 14 days.
+	KeepLogs time.Duration
+	// Shares says which GPUs are divided, and into how many shares.
+	Shares device.Division
+	// SelfPath is the binary that becomes a shim when called as
+	// "SelfPath shim <dir>", and the pilot of network miners when called as
+	// "SelfPath agent pilot". A workload whose command is "sluice" runs it too.
+	SelfPath string
+	// StartPath becomes shims and keepers of scripts in the place of SelfPath, which it lies
+	// beside; empty: nothing does.
+	StartPath string
+	// StopWorkloadsOnExit ends everything with the agent, for dev; normally
+	// workloads outlive it.
+	StopWorkloadsOnExit bool
+	Contain             string // see runner.Config
+	// HotGPU and HotASIC are the temperatures, in milli-degrees, at which a device
+	// is cut off without asking anybody; default 95 and 105 degrees, negative =
+	// never.
+	HotGPU, HotASIC int64
+	// NodePower says what the node draws besides its devices, and how that is measured.
+	NodePower NodePower
+	// OwnAccounts gives miners, and jobs that name no user, accounts of their
+	// own where the agent is root; else they run as the agent does.
+	OwnAccounts bool
+	// Maintenance are the site's commands that check, update and reboot the node.
+	Maintenance Maintenance
+	// Guest is the scheduler to which the node may be lent. Without a kind, the node is never lent.
+	Guest guest.Config
+	// Available is what of isolation works here; nil has it tried out.
+	Available *shim.Available
+
+	Heartbeat   time.Duration // default 2 s
+	Silence     time.Duration // of the server, until its session is given up; default five heartbeats and a second
+	SampleEvery time.Duration // default 2 s
+	ReportEvery time.Duration // full report; default 15 s
+	PollMiners  time.Duration // default 5 s
+	LookEvery   time.Duration // of what miners' accepted work tells; default 1 min
+	// Settle and ReturnAfter are those of supervise.Rules. CheckPayouts is how often it is
+	// checked whom miners pay; default 15 s.
+	Settle       time.Duration
+	ReturnAfter  time.Duration
+	CheckPayouts time.Duration
+	// PayoutKey is the public key that signs whom miners pay. Empty: that of the first plan
+	// that names one; NoPayoutKey: nobody has to sign.
+	PayoutKey string
+	// VacateLimit is how long a start waits for the device's memory; default 10 s.
+	VacateLimit time.Duration
+	// YieldLinger is how long a GPU stays free after the last foreign process.
+	YieldLinger time.Duration
+	// DriverTimeout limits each call to a driver. The default is device.DefaultLimit.
+	DriverTimeout time.Duration
+
+	// Boottime is CLOCK_BOOTTIME, Now the real clock, Jitter a random number in
+	// [0, n); tests replace them.
+	Boottime func() time.Duration
+	Now      func() time.Time
+	Jitter   func(n int64) int64
+	Log      *slog.Logger
+
+	// SessionChanged gets nil when a leader welcomes the node, and the error when a session fails. It may be nil.
+	SessionChanged func(error)
+}
+
+func (c *Config) defaults() error {
+	switch {
+	case !workload.ValidName(string(c.Node)):
+		return workload.Errorf(workload.Invalid, "node name %q: use 1 to 63 lower-case letters, digits or hyphens", c.Node)
+	case c.DataDir == "" || c.SelfPath == "":
+		return workload.Errorf(workload.Invalid, "the agent needs a data directory and the path of its own binary")
+	case c.VerifyPlan == nil:
+		return workload.Errorf(workload.Invalid, "the agent needs the certificate authority that signs plans")
+	case c.TLS == nil && !c.Plaintext:
+		return workload.Errorf(workload.Invalid, "the agent needs a certificate")
+	}
+	c.Heartbeat = positiveOr(c.Heartbeat, 2*time.Second)
+	c.SampleEvery = positiveOr(c.SampleEvery, 2*time.Second)
+	c.ReportEvery = positiveOr(c.ReportEvery, 15*time.Second)
+	c.PollMiners = positiveOr(c.PollMiners, 5*time.Second)
+	c.LookEvery = positiveOr(c.LookEvery, time.Minute)
+	c.VacateLimit = positiveOr(c.VacateLimit, 10*time.Second)
+	c.YieldLinger = positiveOr(c.YieldLinger, DefaultYieldLinger)
+	c.ReturnAfter = positiveOr(c.ReturnAfter, 10*time.Minute)
+	c.CheckPayouts = positiveOr(c.CheckPayouts, 15*time.Second)
+	c.Silence = positiveOr(c.Silence, silence*c.Heartbeat+time.Second)
+	if c.Boottime == nil {
+		c.Boottime = func() time.Duration { return time.Duration(shim.Boottime()) }
+	}
+	if c.Now == nil {
+		c.Now = time.Now
+	}
+	if c.Jitter == nil {
+		c.Jitter = func(n int64) int64 {
+			v, err := rand.Int(rand.Reader, big.NewInt(max(n, 1)))
+			if err != nil {
+				return 0
+			}
+			return v.Int64()
+		}
+	}
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
+	}
+	return nil
+}
+
+// KnownServers returns the configured servers, and then those that a leader has named.
+func (c Config) KnownServers() []string { return serverlist.OfAgent(c.DataDir).After(c.Servers) }

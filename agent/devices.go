@@ -1,0 +1,106 @@
+package agent
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// discover asks the drivers for the first time.
+func (a *Agent) discover(ctx context.Context) {
+	a.judged(a.devices.Discover(ctx))
+	a.keepSlots()
+	a.judgeDevices()
+}
+
+func (a *Agent) rediscovered(status []device.DriverStatus) {
+	a.judged(status)
+	a.keepSlots()
+	a.judgeDevices()
+	a.tellDevices()
+}
+
+// keepSlots notes where devices are. One that goes by another name now keeps its place on
+// the health ladder.
+func (a *Agent) keepSlots() {
+	slots := a.devices.Slots()
+	if maps.Equal(slots, a.record.Slots) {
+		return
+	}
+	name := make(map[int]string, len(slots))
+	for uuid, slot := range slots {
+		name[slot] = uuid
+	}
+	for old, slot := range a.record.Slots { // each has a slot of its own: order does not matter
+		if uuid := name[slot]; uuid != old && uuid != "" {
+			a.config.Log.Info("device goes by another name", "slot", slot, "was", old, "uuid", uuid)
+			moveKey(a.record.Ladder, old, uuid)
+			moveKey(a.record.Released, old, uuid)
+			moveKey(a.record.Faults, old, uuid)
+			moveKey(a.record.Stuck, old, uuid)
+		}
+	}
+	a.record.Slots, a.dirty = slots, true
+}
+
+func moveKey[T any](m map[string]T, from, to string) {
+	if v, some := m[from]; some {
+		delete(m, from)
+		m[to] = v
+	}
+}
+
+// gpuDivision returns how GPUs are divided while this agent runs. Workloads outlive an agent, so a card keeps its
+// former division while one of its devices is busy or out of service. Otherwise the new devices would have
+// a second owner, or lose the fault.
+func (a *Agent) gpuDivision() device.Division {
+	cut := device.Division{}
+	maps.Copy(cut, a.config.Shares)
+	if len(cut) == 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(a.record.Slots)), isShare) {
+		return cut
+	}
+	works := map[int]bool{}
+	for _, data := range a.runner.LiveMetas() {
+		if m, err := decodeMeta(data); err == nil {
+			for _, id := range m.Run.Devices {
+				works[id.Slot()] = true
+			}
+		}
+	}
+	for _, uuid := range slices.Sorted(maps.Keys(a.record.Slots)) {
+		card, was := workload.CardOf(uuid)
+		health, _, _ := a.record.Ladder[uuid].Verdict(workload.Healthy, "", "")
+		if want := cut.Of(card); want != was && (works[a.record.Slots[uuid]] || !health.Usable() || len(a.record.Stuck[uuid]) > 0) {
+			cut[card] = was
+			if was > 1 || strings.HasPrefix(card, "GPU-") { // No other hardware would have been divided.
+				a.config.Log.Warn("cannot change the slices of a GPU in use; drain the node and restart the agent", "uuid", card, "shares", was, "wanted", want)
+			}
+		}
+	}
+	return cut
+}
+
+// takeSamples acts on one round of measurements, then has the leader told of it.
+// Devices are judged by what was measured just now; only what the leader is told is
+// filled up with figures of a moment ago.
+func (a *Agent) takeSamples(fresh []workload.Sample, tenants []tenants, silent []bool) {
+	a.enforceShareMemory(fresh, tenants)
+	a.addEnergy(fresh)
+	a.usage.addGPUSamples(fresh, a.controller.State.Runs, a.config.Boottime())
+	a.defying.recordSamples(fresh)
+	a.checkPayees(fresh)
+	a.applyRestOrders()
+
+	a.findForeign(tenants) // The supervisor resets no device that somebody uses.
+	a.updateOthers()
+	a.apply(reconcile.Measured{Defied: a.defiantDraw(), Machines: machines(a.devices)})
+	a.queueSamples(a.addNodeWatts(a.superviseDevices(fresh, silent)))
+	a.heartbeatIfDue()
+	a.tellBenchmarks()
+	a.keepBenchmarks(false)
+}
