@@ -10,15 +10,14 @@ import (
 	"encoding/hex"
 	"errors"
 	"path/filepath"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device"
-	"github.com/sluice-project/sluice/agent/device/supervise"
+	"github.com/sluice-project/sluice/agent/parts/part"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/agent/store"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
@@ -27,61 +26,13 @@ import (
 // ImageDir is where images lie, below the data directory.
 const ImageDir = "images"
 
-// Agent is one node's agent. Everything below calls is owned by Run's loop.
+// Agent is one node's agent.
 type Agent struct {
+	*loop
+	parts
 	config   Config
-	store    *store
-	runner   *runner.Runner
-	devices  *device.Set
-	boot     workload.BootID
-	servers  atomic.Pointer[[]string] // configured and learned
 	instance string
-
-	ctx   context.Context // of Run
-	calls chan func()     // from other goroutines into the loop
-
-	controller  *reconcile.Controller
-	record      record        // what the controller does not keep itself
-	dirty       bool          // record differs from the disk in something that can wait
-	failed      bool          // the newest save did not succeed
-	saved       time.Duration // CLOCK_BOOTTIME, of the newest save
-	savedIn     time.Duration // how long it took
-	workers     map[reconcile.RunID]*worker
-	session     *session
-	beat        *time.Timer // until the next heartbeat
-	samples     samples
-	usage       usage
-	defying     defiance
-	health      watched
-	maintenance maintenanceState
-	lending     lending
-	others      others
-	removed     runner.Removed // It holds the removals of tenants that this process has seen to.
-	stored      storedFiles
-	transfers   transfers
-	bench       benchmarks
-	supervisor  *supervise.Supervisor
-	payouts     payouts
-	pulls       []*pull
-	power       nodePower
-	tuning      *tuning
-	spread      atomic.Int64 // nanoseconds, of the newest welcome: see reconcile.BackOff
-	wg          sync.WaitGroup
-	starts      chan struct{} // bounds whole starts, which may wait for an image; the runner bounds their use of processors
-	ports       ports
-	boards      chan struct{} // the same of what the pilot runs, which costs no process
-	// clearing bounds how many run directories are removed at once.
-	clearing      chan struct{}
-	drivers       map[string]string
-	fresh         chan struct{} // asks for a search for devices
-	news          chan struct{} // asks for a sample of all devices
-	pendingEvents eventBatch
-	execSessions  *execSessions
-	defaultDirs   sync.RWMutex // It keeps a script's default checkpoint directory from being removed while it starts.
-	expiring      sync.Mutex   // It guards the notes of superseded checkpoints, outside the loop.
-
-	secretsKey wire.SecretsKey
-	sealed     map[workload.JobID][]byte // secrets of jobs, of the newest plan
+	clearing chan struct{} // It bounds how many run directories are removed at once.
 }
 
 // New opens the data directory and prepares an agent. Conflict: another agent
@@ -91,23 +42,21 @@ func New(config Config) (*Agent, error) {
 	if err := config.defaults(); err != nil {
 		return nil, err
 	}
-	st, err := openStore(config.DataDir)
+	st, err := store.Open(config.DataDir)
 	if err != nil {
 		return nil, err
 	}
-	a := &Agent{config: config, store: st, beat: time.NewTimer(config.Heartbeat), calls: make(chan func(), 256), workers: map[reconcile.RunID]*worker{},
-		starts: make(chan struct{}, 4), boards: make(chan struct{}, 64), clearing: make(chan struct{}, 4), drivers: map[string]string{}, fresh: make(chan struct{}, 1), execSessions: newExecSessions()}
-	a.news = make(chan struct{}, 1)
-	a.transfers = newTransfers()
+	a := &Agent{config: config, clearing: make(chan struct{}, 4)}
+	a.loop = &loop{store: st, calls: make(chan func(), 256), execute: a.executeEffects}
 	if err := a.open(); err != nil {
-		st.close()
+		st.Close()
 		return nil, err
 	}
 	return a, nil
 }
 
 func (a *Agent) open() error {
-	rec, note, err := a.store.load()
+	rec, note, err := a.store.Load()
 	if err != nil {
 		return err
 	}
@@ -115,32 +64,35 @@ func (a *Agent) open() error {
 		a.config.Log.Error("agent state was damaged; the previous generation is used", "note", note)
 	}
 	a.record = rec
-	rules := supervise.Rules{HotGPU: a.config.HotGPU, HotASIC: a.config.HotASIC, Settle: a.config.Settle, ReturnAfter: a.config.ReturnAfter}
-	a.supervisor = supervise.New(rules, &a.record.deviceMemory)
+	if rec.Stuck == nil {
+		a.record.Stuck = map[string][]shim.Process{}
+	}
 	boot, err := shim.BootID()
 	if err != nil {
 		return workload.Errorf(workload.Unavailable, "cannot read the boot id: %w", err)
 	}
-	a.boot = cmp.Or(a.config.Maintenance.Boot, workload.BootID(boot))
+	c := &a.config
+	a.node = &part.Node{Loop: a.loop, Name: c.Node, Site: c.Site, Hall: c.Hall, Rack: c.Rack, DataDir: c.DataDir, OwnAccounts: c.OwnAccounts,
+		SampleEvery: c.SampleEvery, Drivers: c.Drivers, Log: c.Log, Boottime: c.Boottime, Now: c.Now}
+	a.node.Boot = cmp.Or(a.config.Maintenance.Boot, workload.BootID(boot))
 	var id [8]byte
 	if _, err := rand.Read(id[:]); err != nil {
 		return workload.Errorf(workload.Unavailable, "entropy: %w", err)
 	}
 	a.instance = hex.EncodeToString(id[:])
-	if a.secretsKey, err = wire.NewSecretsKey(); err != nil {
+	secretsKey, err := wire.NewSecretsKey()
+	if err != nil {
 		return workload.Errorf(workload.Unavailable, "key for secrets: %w", err)
 	}
-	a.runner, err = runner.New(runner.Config{Root: filepath.Join(a.config.DataDir, "runs"), Shim: []string{cmp.Or(a.config.StartPath, a.config.SelfPath), "shim"}, Pilot: []string{a.config.SelfPath, "agent", "pilot"}, Contain: a.config.Contain,
+	a.node.Runner, err = runner.New(runner.Config{Root: filepath.Join(a.config.DataDir, "runs"), Shim: []string{cmp.Or(a.config.StartPath, a.config.SelfPath), "shim"}, Pilot: []string{a.config.SelfPath, "agent", "pilot"}, Contain: a.config.Contain,
 		Data: a.config.DataDir, Hide: []string{a.config.DataDir}, Images: filepath.Join(a.config.DataDir, ImageDir), Available: a.config.Available, KeepEnded: a.config.KeepLogs, Log: a.config.Log})
 	if err != nil {
 		return err
 	}
-	a.openBenchmarks()
 	a.openRestorers()
-	a.openNodePower()
-	a.devices = device.NewSet(a.config.Node, a.config.Drivers, rec.Slots, a.config.DriverTimeout)
-	a.devices.Divide(a.gpuDivision())
-	a.tuning = openTuning(a.config.DataDir, a.devices, a.config.Log)
+	a.node.Devices = device.NewSet(a.config.Node, a.config.Drivers, rec.Slots, a.config.DriverTimeout)
+	a.node.Devices.Divide(a.gpuDivision())
+	a.newParts(secretsKey)
 	var plan *workload.NodePlan
 	if len(rec.PlanBody) > 0 {
 		plan, err = wire.OpenPlan(a.verifyPlan, a.config.Cluster, a.config.Node, &pb.SignedPlan{Body: rec.PlanBody, Signature: rec.PlanSignature})
@@ -148,15 +100,14 @@ func (a *Agent) open() error {
 			a.config.Log.Error("the stored plan is not obeyed", "error", err)
 		}
 	}
-	a.record.Payees = rec.Payees.withConfiguredKey(a.config.PayoutKey)
+	a.payouts.Resume(a.config.PayoutKey, plan)
 	if plan != nil {
-		a.record.Payees, a.payouts.barred = a.record.Payees.validatePlan(plan)
-		a.barSuspects(plan)
-		a.runner.SetFilesOrder(plan.Files)
-		a.runner.PauseExpiry()
+		a.node.Runner.SetFilesOrder(plan.Files)
+		a.node.Runner.PauseExpiry()
 	}
-	a.controller = reconcile.NewController(a.config.Node, a.boot, rec.Memory, plan)
-	return a.openGuest()
+	a.controller = reconcile.NewController(a.config.Node, a.node.Boot, rec.Memory, plan)
+	a.connectParts()
+	return a.occupancy.OpenGuest()
 }
 
 // Run works until the context ends. Workloads go on without it, unless
@@ -169,27 +120,13 @@ func (a *Agent) Run(ctx context.Context) error {
 	if err := a.adopt(); err != nil {
 		return err
 	}
-	a.watchGuest(ctx)
-	a.wg.Go(func() { a.connectLoop(ctx) })
-	a.wg.Go(func() { a.sampleLoop(ctx) })
-	a.wg.Go(func() { a.pollLoop(ctx) })
-	a.wg.Go(func() { a.meterLoop(ctx) })
-	a.wg.Go(func() { a.progressLoop(ctx) })
-	a.wg.Go(func() { a.fileWatchLoop(ctx) })
-	a.wg.Go(func() { a.discoverLoop(ctx) })
-	a.wg.Go(func() { a.maintenanceLoop(ctx) })
-	a.wg.Go(func() { a.expiryLoop(ctx) })
-	a.wg.Go(func() { a.pruneLoop(ctx) })
-	a.wg.Go(func() { a.transferLoop(ctx) })
-	for _, d := range a.config.Drivers {
-		if w, ok := d.(device.Watcher); ok {
-			a.wg.Go(func() { a.watch(ctx, d.Name(), w) })
-		}
+	a.occupancy.WatchGuest(ctx)
+	for _, run := range a.goroutines() {
+		a.wg.Go(func() { run(ctx) })
 	}
-	a.wg.Go(func() { a.tellIsolation(ctx) })
 	tick := time.NewTimer(tickAfter(0))
 	defer tick.Stop()
-	defer a.beat.Stop()
+	defer a.session.Beat.Stop()
 	save := time.NewTicker(saveEvery)
 	defer save.Stop()
 	for {
@@ -199,22 +136,22 @@ func (a *Agent) Run(ctx context.Context) error {
 		case call := <-a.calls:
 			call()
 			a.batchEvents()
-		case end := <-a.runner.Ends():
+		case end := <-a.node.Runner.Ends():
 			a.runEnded(end)
 			a.batchEvents()
 		case <-tick.C:
 			began := a.config.Boottime()
-			a.updateOthers()
-			a.apply(reconcile.Tick{})
+			a.occupancy.UpdateOthers()
+			a.Apply(reconcile.Tick{})
 			tick.Reset(min(tickAfter(a.config.Boottime()-began), a.config.Heartbeat))
-		case <-a.beat.C:
-			a.heartbeat()
+		case <-a.session.Beat.C:
+			a.session.Heartbeat()
 		case <-save.C:
 			if (a.dirty || a.controller.Dirty) && a.config.Boottime()-a.saved > patience*a.savedIn {
-				a.save()
+				a.Save()
 			}
 		}
-		a.pump()
+		a.session.SendEvents()
 	}
 }
 
@@ -233,23 +170,40 @@ const stopGrace = 500 * time.Millisecond
 
 func (a *Agent) leave(cancel context.CancelFunc) error {
 	cancel()
-	a.dropSession()
-	for _, w := range a.workers {
-		w.close()
-	}
+	a.session.Drop()
+	a.workers.Close()
 	// Starts that were under way are abandoned with their context; calls into
 	// the loop give up on theirs.
 	a.wg.Wait()
-	a.save() // The work log is always ahead of the disk.
-	a.keepBenchmarks(true)
+	a.Save() // The work log is always ahead of the disk.
+	a.miners.SaveBenchmarks(true)
 	if !a.config.StopWorkloadsOnExit {
-		a.runner.Close()
+		a.node.Runner.Close()
 		return nil
 	}
 	ctx, done := context.WithTimeout(context.Background(), leaveLimit)
 	defer done()
-	return a.runner.StopAll(ctx, stopGrace)
+	return a.node.Runner.StopAll(ctx, stopGrace)
 }
 
 // Close lets go of hardware and data directory. Run must have returned.
-func (a *Agent) Close() error { return errors.Join(a.devices.Close(), a.store.close()) }
+func (a *Agent) Close() error { return errors.Join(a.node.Devices.Close(), a.store.Close()) }
+
+// maxBatch bounds a batch, because heartbeats and orders must not wait long.
+const maxBatch = 1024
+
+// batchEvents handles the calls and exits that are already waiting, and applies their events as one batch.
+func (a *Agent) batchEvents() {
+	for range maxBatch {
+		select {
+		case call := <-a.calls:
+			call()
+		case end := <-a.node.Runner.Ends():
+			a.runEnded(end)
+		default:
+			a.flushEvents()
+			return
+		}
+	}
+	a.flushEvents()
+}

@@ -25,6 +25,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/sim"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/agent/store"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/test/wait"
@@ -432,8 +433,8 @@ func TestReportsAreTakenExactlyOnce(t *testing.T) {
 	l.connected(1)
 	l.send(private, nil, jobOf(3, 9, "exit 4", 0)...)
 	wait.Until(t, "the end is in the journal", func() bool {
-		data, _ := os.ReadFile(filepath.Join(dir, stateFile))
-		rec, err := decodeRecord(data)
+		data, _ := os.ReadFile(filepath.Join(dir, "agent.state"))
+		rec, err := store.DecodeRecord(data)
 		return err == nil && len(rec.Journal) == 2
 	})
 	cancel()
@@ -666,7 +667,7 @@ func TestC9FullDiskStopsNothingAndStartsNothing(t *testing.T) {
 	}
 	l.send(private, call, minerOf(0, 5), minerOf(1, 6))
 	failed := l.await("start_failed", "n1/1", 6)
-	keeper, err := shim.Dial(a.runner.Dir("m0-e5-s1"))
+	keeper, err := shim.Dial(a.node.Runner.Dir("m0-e5-s1"))
 	if err != nil {
 		t.Fatal(err)
 	}

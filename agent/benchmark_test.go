@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/rate"
+	"github.com/sluice-project/sluice/agent/parts/miners"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/mining"
@@ -50,16 +51,16 @@ func (b *bench) minute(shares, watts int64) {
 		b.at += 5 * time.Second
 		s := workload.UnknownSample("n1/0", 0)
 		s.Watts = workload.BoardWatts(watts)
-		b.a.addEnergy([]workload.Sample{s})
+		b.a.miners.AddEnergy([]workload.Sample{s})
 	}
 	b.stats.Accepted += shares
 	b.stats.Work += shares * testShare
-	b.a.addWork("r1", "n1/0", b.stats)
+	b.a.miners.AddWork("r1", "n1/0", b.stats)
 }
 
 func (b *bench) only() workload.Benchmark {
 	b.t.Helper()
-	list := b.a.estimates()["GPU-a"]
+	list := b.a.miners.Estimates()["GPU-a"]
 	if len(list) != 1 {
 		b.t.Fatalf("%d figures", len(list))
 	}
@@ -91,13 +92,13 @@ func TestBenchmarkFromAcceptedWork(t *testing.T) {
 	for range 4 {
 		b.minute(90, 300)
 	}
-	if n := len(b.a.estimates()["GPU-a"]); n != 2 {
+	if n := len(b.a.miners.Estimates()["GPU-a"]); n != 2 {
 		t.Errorf("%d figures after the clocks were changed", n)
 	}
-	b.a.keepBenchmarks(true)
+	b.a.miners.SaveBenchmarks(true)
 	b.a.Close()
 	again := newBench(t, dir)
-	if list := again.a.estimates()["GPU-a"]; len(list) != 2 || list[0].Now.Shares != 6000 {
+	if list := again.a.miners.Estimates()["GPU-a"]; len(list) != 2 || list[0].Now.Shares != 6000 {
 		t.Errorf("after a restart: %d figures", len(list))
 	}
 }
@@ -121,16 +122,16 @@ func TestBenchmarkLeavesOutWhatIsNotTheDevices(t *testing.T) {
 		t.Errorf("%+v became %+v", before, got)
 	}
 	// Repeated watts are no measurement: the energy is then not known.
-	e := b.a.estimates()["GPU-a"][0]
+	e := b.a.miners.Estimates()["GPU-a"][0]
 	joules := e.Now.EnergyMJ
 	for range 12 {
 		b.at += 5 * time.Second
 		s := workload.UnknownSample("n1/0", 0)
 		s.Watts, s.Age = 300, 5000
-		b.a.addEnergy([]workload.Sample{s})
+		b.a.miners.AddEnergy([]workload.Sample{s})
 	}
 	b.stats.Accepted, b.stats.Work = b.stats.Accepted+60, b.stats.Work+60*testShare
-	b.a.addWork("r1", "n1/0", b.stats)
+	b.a.miners.AddWork("r1", "n1/0", b.stats)
 	if e.Now.EnergyMJ != joules {
 		t.Error("energy was counted from watts of earlier")
 	}
@@ -141,7 +142,7 @@ func TestBenchmarkLeavesOutWhatIsNotTheDevices(t *testing.T) {
 func TestDriftIsAHealthEvent(t *testing.T) {
 	b := newBench(t, t.TempDir())
 	health := func() (workload.Health, string) {
-		for _, d := range b.a.inventory() {
+		for _, d := range b.a.inventory.List() {
 			if d.ID == "n1/0" {
 				return d.Health, d.Code
 			}
@@ -160,7 +161,7 @@ func TestDriftIsAHealthEvent(t *testing.T) {
 	for range 300 {
 		b.minute(45, 300)
 	}
-	if h, code := health(); h != workload.Degraded || code != codeDrift {
+	if h, code := health(); h != workload.Degraded || code != miners.CodeDrift {
 		t.Fatalf("a quarter less: %s %s", h, code)
 	}
 	if d := b.only().Drift; d < 150_000 || d > 300_000 {
@@ -176,17 +177,17 @@ func TestDriftIsAHealthEvent(t *testing.T) {
 
 func TestBenchmarksFileThatIsDamaged(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, benchmarksFile), []byte(`[{"uuid":`), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, miners.BenchmarksFile), []byte(`[{"uuid":`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	b := newBench(t, dir) // starts all the same
-	if len(b.a.bench.known) != 0 {
+	if len(b.a.miners.Estimates()) != 0 {
 		t.Error("figures out of nothing")
 	}
-	if err := os.WriteFile(filepath.Join(dir, benchmarksFile), []byte(`[null,{"uuid":""}]`), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, miners.BenchmarksFile), []byte(`[null,{"uuid":""}]`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if list, err := LoadBenchmarks(dir); err != nil || len(list) != 0 {
+	if list, err := miners.LoadBenchmarks(dir); err != nil || len(list) != 0 {
 		t.Errorf("%v %v", list, err)
 	}
 }

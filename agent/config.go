@@ -9,9 +9,13 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/guest"
+	"github.com/sluice-project/sluice/agent/parts/maintenance"
+	"github.com/sluice-project/sluice/agent/parts/occupancy"
+	"github.com/sluice-project/sluice/agent/parts/part"
+	"github.com/sluice-project/sluice/agent/parts/session"
+	"github.com/sluice-project/sluice/agent/parts/telemetry"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
-	"github.com/sluice-project/sluice/workload/serverlist"
 )
 
 // Config of an Agent.
@@ -57,12 +61,12 @@ type Config struct {
 	// never.
 	HotGPU, HotASIC int64
 	// NodePower says what the node draws besides its devices, and how that is measured.
-	NodePower NodePower
+	NodePower telemetry.NodePower
 	// OwnAccounts gives miners, and jobs that name no user, accounts of their
 	// own where the agent is root; else they run as the agent does.
 	OwnAccounts bool
 	// Maintenance are the site's commands that check, update and reboot the node.
-	Maintenance Maintenance
+	Maintenance maintenance.Commands
 	// Guest is the scheduler to which the node may be lent. Without a kind, the node is never lent.
 	Guest guest.Config
 	// Available is what of isolation works here; nil has it tried out.
@@ -111,16 +115,16 @@ func (c *Config) defaults() error {
 	case c.TLS == nil && !c.Plaintext:
 		return workload.Errorf(workload.Invalid, "the agent needs a certificate")
 	}
-	c.Heartbeat = positiveOr(c.Heartbeat, 2*time.Second)
-	c.SampleEvery = positiveOr(c.SampleEvery, 2*time.Second)
-	c.ReportEvery = positiveOr(c.ReportEvery, 15*time.Second)
-	c.PollMiners = positiveOr(c.PollMiners, 5*time.Second)
-	c.LookEvery = positiveOr(c.LookEvery, time.Minute)
-	c.VacateLimit = positiveOr(c.VacateLimit, 10*time.Second)
-	c.YieldLinger = positiveOr(c.YieldLinger, DefaultYieldLinger)
-	c.ReturnAfter = positiveOr(c.ReturnAfter, 10*time.Minute)
-	c.CheckPayouts = positiveOr(c.CheckPayouts, 15*time.Second)
-	c.Silence = positiveOr(c.Silence, silence*c.Heartbeat+time.Second)
+	c.Heartbeat = part.PositiveOr(c.Heartbeat, 2*time.Second)
+	c.SampleEvery = part.PositiveOr(c.SampleEvery, 2*time.Second)
+	c.ReportEvery = part.PositiveOr(c.ReportEvery, 15*time.Second)
+	c.PollMiners = part.PositiveOr(c.PollMiners, 5*time.Second)
+	c.LookEvery = part.PositiveOr(c.LookEvery, time.Minute)
+	c.VacateLimit = part.PositiveOr(c.VacateLimit, 10*time.Second)
+	c.YieldLinger = part.PositiveOr(c.YieldLinger, occupancy.DefaultYieldLinger)
+	c.ReturnAfter = part.PositiveOr(c.ReturnAfter, 10*time.Minute)
+	c.CheckPayouts = part.PositiveOr(c.CheckPayouts, 15*time.Second)
+	c.Silence = part.PositiveOr(c.Silence, silence*c.Heartbeat+time.Second)
 	if c.Boottime == nil {
 		c.Boottime = func() time.Duration { return time.Duration(shim.Boottime()) }
 	}
@@ -142,5 +146,10 @@ func (c *Config) defaults() error {
 	return nil
 }
 
-// KnownServers returns the configured servers, and then those that a leader has named.
-func (c Config) KnownServers() []string { return serverlist.OfAgent(c.DataDir).After(c.Servers) }
+// silence is after how many heartbeats without a word a session is given up.
+const silence = 5
+
+// Dialer returns the part of the configuration that reaches the servers.
+func (c Config) Dialer() session.Dialer {
+	return session.Dialer{DataDir: c.DataDir, Servers: c.Servers, TLS: c.TLS}
+}

@@ -3,6 +3,7 @@ package agent
 import (
 	"testing"
 
+	"github.com/sluice-project/sluice/agent/parts/session"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
@@ -19,7 +20,7 @@ func reportFromProto(e *pb.WorkloadEvent) reconcile.Report {
 
 func TestReportRoundTrip(t *testing.T) {
 	r := reconcile.Report{Seq: 1, Kind: "exited", Device: "n1/3", Epoch: 2, Job: 3, Attempt: 4, PID: 5, StartTicks: 6, ExitCode: 7, Note: "n", At: 8, Cause: "self"}
-	if got := reportFromProto(reportToProto(r)); got != r {
+	if got := reportFromProto(session.ReportToProto(r)); got != r {
 		t.Errorf("report %+v became %+v", r, got)
 	}
 }

@@ -7,28 +7,26 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/parts/miners"
+	"github.com/sluice-project/sluice/agent/parts/part"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // discover asks the drivers for the first time.
-func (a *Agent) discover(ctx context.Context) {
-	a.judged(a.devices.Discover(ctx))
-	a.keepSlots()
-	a.judgeDevices()
-}
+func (a *Agent) discover(ctx context.Context) { a.rediscovered(a.node.Devices.Discover(ctx)) }
 
 func (a *Agent) rediscovered(status []device.DriverStatus) {
-	a.judged(status)
+	a.inventory.TakeStatuses(status)
 	a.keepSlots()
-	a.judgeDevices()
-	a.tellDevices()
+	a.supervision.TakeDriverFaults()
+	a.inventory.Report()
 }
 
 // keepSlots notes where devices are. One that goes by another name now keeps its place on
 // the health ladder.
 func (a *Agent) keepSlots() {
-	slots := a.devices.Slots()
+	slots := a.node.Devices.Slots()
 	if maps.Equal(slots, a.record.Slots) {
 		return
 	}
@@ -61,12 +59,12 @@ func moveKey[T any](m map[string]T, from, to string) {
 func (a *Agent) gpuDivision() device.Division {
 	cut := device.Division{}
 	maps.Copy(cut, a.config.Shares)
-	if len(cut) == 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(a.record.Slots)), isShare) {
+	if len(cut) == 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(a.record.Slots)), part.IsShare) {
 		return cut
 	}
 	works := map[int]bool{}
-	for _, data := range a.runner.LiveMetas() {
-		if m, err := decodeMeta(data); err == nil {
+	for _, data := range a.node.Runner.LiveMetas() {
+		if m, err := part.DecodeMeta(data); err == nil {
 			for _, id := range m.Run.Devices {
 				works[id.Slot()] = true
 			}
@@ -88,19 +86,35 @@ func (a *Agent) gpuDivision() device.Division {
 // takeSamples acts on one round of measurements, then has the leader told of it.
 // Devices are judged by what was measured just now; only what the leader is told is
 // filled up with figures of a moment ago.
-func (a *Agent) takeSamples(fresh []workload.Sample, tenants []tenants, silent []bool) {
-	a.enforceShareMemory(fresh, tenants)
-	a.addEnergy(fresh)
-	a.usage.addGPUSamples(fresh, a.controller.State.Runs, a.config.Boottime())
-	a.defying.recordSamples(fresh)
-	a.checkPayees(fresh)
-	a.applyRestOrders()
+func (a *Agent) takeSamples(fresh []workload.Sample, tenants []part.Processes, silent []bool) {
+	a.occupancy.EnforceShareMemory(fresh, tenants)
+	a.miners.AddEnergy(fresh)
+	a.progress.Usage.AddGPUSamples(fresh, a.controller.State.Runs, a.config.Boottime())
+	a.inventory.RecordDraw(fresh)
+	a.payouts.CheckPayees(fresh)
+	a.miners.ApplyRestOrders()
 
-	a.findForeign(tenants) // The supervisor resets no device that somebody uses.
-	a.updateOthers()
-	a.apply(reconcile.Measured{Defied: a.defiantDraw(), Machines: machines(a.devices)})
-	a.queueSamples(a.addNodeWatts(a.superviseDevices(fresh, silent)))
-	a.heartbeatIfDue()
-	a.tellBenchmarks()
-	a.keepBenchmarks(false)
+	a.occupancy.FindForeign(tenants) // The supervisor resets no device that somebody uses.
+	a.occupancy.UpdateOthers()
+	a.Apply(reconcile.Measured{Defied: a.inventory.DefiantDraw(), Machines: miners.Machines(a.node.Devices)})
+	samples := a.telemetry.AddNodeWatts(a.supervision.Supervise(fresh, silent))
+	a.telemetry.RecordWork(samples)
+	a.miners.StartProbes(samples)
+	a.telemetry.QueueSamples(samples)
+	a.session.HeartbeatIfDue()
+	a.miners.ReportBenchmarks()
+	a.miners.SaveBenchmarks(false)
+}
+
+// openRestorers lets drivers keep the settings that they overwrite in the data directory.
+func (a *Agent) openRestorers() {
+	for _, d := range a.config.Drivers {
+		r, restores := d.(device.Restorer)
+		if !restores {
+			continue
+		}
+		if err := r.KeepSettingsIn(a.config.DataDir, a.node.Boot); err != nil {
+			a.config.Log.Error("the settings that devices had before cannot be read; the present ones stay", "error", err)
+		}
+	}
 }

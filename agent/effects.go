@@ -5,52 +5,23 @@ import (
 	"log/slog"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
-	"github.com/sluice-project/sluice/workload"
 )
 
-func (a *Agent) execute(effects []reconcile.Effect) {
-	a.steerGuest()
+func (a *Agent) executeEffects(effects []reconcile.Effect) {
+	a.occupancy.SteerGuest()
 	saved := true
 	for _, e := range effects {
 		switch e := e.(type) {
 		case reconcile.Persist:
-			saved = a.save()
+			saved = a.Save()
 		case reconcile.Emit:
 			a.logReport(e.Report)
 		case reconcile.Fetch:
-			a.prepare(e)
+			a.files.Fetch(e)
 		case reconcile.Wake:
-			a.applyRestOrders()
-		case reconcile.Stop:
-			if w := a.workers[e.Run]; w != nil {
-				a.config.Log.Info("stop", "run", e.Run, "why", e.Why)
-				w.do(func() { w.stop(e) })
-			}
-		case reconcile.Dismiss:
-			if w := a.workers[e.Run]; w != nil {
-				w.do(w.dismiss)
-			}
-		case reconcile.Start:
-			w := a.worker(meta{Run: e.Run})
-			if e.Run.Train != nil {
-				w.sealed = a.sealed[e.Run.Train.Job]
-			}
-			if !saved {
-				w.post(reconcile.StartFailed{Run: e.Run.ID, Cause: workload.CauseNode, Note: "the agent's state cannot be written"})
-				continue
-			}
-			w.do(w.start)
-		case reconcile.Adopt:
-			if w := a.workers[e.Run.ID]; w != nil && saved {
-				w.do(func() { w.adopt(e.Run) })
-				if e.Run.Train != nil {
-					w.use(e.Run)
-				}
-			}
-		case reconcile.Extend:
-			if w := a.workers[e.Run]; w != nil && (saved || e.Exact) {
-				w.do(func() { w.extend(e) })
-			}
+			a.miners.ApplyRestOrders()
+		default:
+			a.workers.Dispatch(e, saved)
 		}
 	}
 }

@@ -1,67 +1,67 @@
 package agent
 
 import (
-	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/parts/part"
+	"github.com/sluice-project/sluice/agent/parts/workers"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
-	"github.com/sluice-project/sluice/workload"
 )
 
-// diagnoseExit handles the end of a run. If a job crashed or may have filled the disk, its end is reported
-// only after the diagnosis, because the job notices a lost GPU or a full disk before the agent does.
-// The report also waits for a look into the job's checkpoint directory, and for the size of its files.
-func (a *Agent) diagnoseExit(end runner.Ended) {
-	m, err := decodeMeta(end.Meta)
-	suspicion := a.suspectDisk(m.Run)
-	if err != nil || (suspicion == nil && !crashed(m.Run, end.Exit) && !keepsFiles(m.Run)) {
-		a.ended(end)
-		return
-	}
-	a.wg.Go(func() {
-		end, filled := a.blameDisk(suspicion, m.Run, end)
-		end.SavedNothing = namesCheckpointDir(m.Run) && a.savedNothing(*m.Run.Train)
-		end.Wrote = m.Watch.Changed()
-		a.reportFilesOf(m.Run, end.Exit)
-		var fault error
-		if !filled && crashed(m.Run, end.Exit) {
-			fault = a.diagnose(a.ctx, m.Run.Devices, "failure")
-		}
-		if a.ctx.Err() != nil {
-			return // The next agent will find this exit.
-		}
-		a.call(a.ctx, func() {
-			if fault != nil {
-				a.ended(blameNode(end, fault.Error()))
-			} else {
-				a.ended(a.blameFaultyDevice(m.Run, end))
-			}
-		})
-	})
+type endStep struct {
+	kinds kinds
+	run   func(*part.End)
 }
 
-// ended hands an end to the reconciler; only when it is on disk is the run's
-// own record given up.
-func (a *Agent) ended(end runner.Ended) {
-	m, err := decodeMeta(end.Meta)
+// endSteps lists all that happens between the end of a run's processes and its report.
+func (a *Agent) endSteps() []endStep {
+	return []endStep{
+		{all, a.occupancy.CheckClaims},
+		{loan, a.occupancy.ReturnLoan},
+		{job, a.files.ExamineEnd}, // The first of these three that finds a cause keeps it.
+		{job, a.maintenance.DiagnoseCrash},
+		{job, a.supervision.BlameFaultyDevice},
+		{all, a.workers.Remove},
+		{all, a.miners.Forget},
+		{miner, a.payouts.Forget},
+		{miner, a.tuning.Reset},
+		{all, a.occupancy.QuarantineStuck}, // The leader must know it before it gives the devices new work.
+		{all, a.reportEnd},
+	}
+}
+
+func (a *Agent) runEnded(end runner.Ended) {
+	m, err := part.DecodeMeta(end.Meta)
 	if err != nil {
-		m.Run.ID = reconcile.RunID(end.ID)
+		m = part.Meta{Run: reconcile.Run{ID: reconcile.RunID(end.ID)}}
 	}
-	if w := a.workers[m.Run.ID]; w != nil {
-		delete(a.workers, m.Run.ID)
-		w.close()
-	}
-	delete(a.bench.looks, m.Run.ID)
-	delete(a.payouts.watches, m.Run.ID)
-	a.restoreClocks(m.Run)
-	for _, d := range m.Run.Devices {
-		a.devices.SetUse(d, device.Activity{Use: workload.Parked})
-		delete(a.samples.stats, d)
-		if a.controller.State.Others(d) != "" {
-			a.requestSample() // The driver restores the power limit with its next sample.
+	a.finish(&part.End{Ended: end, Run: m.Run, Stored: m}, a.endSteps())
+}
+
+// finish runs steps until one has to wait, and goes on after that wait.
+func (a *Agent) finish(e *part.End, steps []endStep) {
+	for i, step := range steps {
+		e.Await = nil
+		if step.kinds.has(e.Run) {
+			step.run(e)
 		}
+		if e.Await == nil {
+			continue
+		}
+		a.wg.Go(func() {
+			e.Await()
+			if a.ctx.Err() == nil { // Otherwise the next agent will find this exit.
+				a.Call(a.ctx, func() { a.finish(e, steps[i+1:]) })
+			}
+		})
+		return
 	}
-	a.stuck(m.Run, end.Exit.Stuck) // told before the end: nothing new shall come here
+}
+
+// reportEnd hands an end to the reconciler; only when it is on disk is the run's
+// own record given up.
+func (a *Agent) reportEnd(e *part.End) {
+	m, end := e.Stored, e.Ended
 	run, known := a.controller.State.Runs[m.Run.ID]
 	if known && (run.Phase == reconcile.RunStarting || run.PID == 0) {
 		a.flushEvents() // its start may have been noted just before
@@ -75,17 +75,17 @@ func (a *Agent) ended(end runner.Ended) {
 	if run.Phase == reconcile.RunStarting || run.PID == 0 {
 		var s shim.State
 		if shim.ReadJSON(end.Dir, shim.StateFile, &s) == nil {
-			a.queueEvent(startedEvent(m, s, ""), nil)
+			a.queueEvent(workers.StartedEvent(m, s, ""), nil)
 		}
 	}
 	a.queueEvent(a.exitOf(m.Run.ID, end), func() { a.release(end) })
 }
 
 func (a *Agent) exitOf(id reconcile.RunID, end runner.Ended) reconcile.Exited {
-	e := recordedExit(id, end)
-	a.markShareOOM(&e)
-	e.Used = a.usage.total(id, end)
-	lastWords(&e, end)
+	e := workers.RecordedExit(id, end)
+	a.occupancy.MarkShareOOM(&e)
+	e.Used = a.progress.Usage.Total(id, end)
+	workers.LastWords(&e, end)
 	return e
 }
 
@@ -93,13 +93,13 @@ func (a *Agent) release(end runner.Ended) {
 	if a.failed {
 		return // not on disk: it is found again by the next agent
 	}
-	m, _ := decodeMeta(end.Meta)
+	m, _ := part.DecodeMeta(end.Meta)
 	// Beside the loop: a hall ends a thousand at once, and a busy disk takes seconds for that.
 	a.wg.Go(func() {
 		a.clearing <- struct{}{}
 		defer func() { <-a.clearing }()
-		a.keepMinerLog(m.Run)
-		a.runner.Release(end.ID, m.Run.Train != nil)
-		a.removeUnusedDir(m.Run)
+		a.access.KeepMinerLog(m.Run)
+		a.node.Runner.Release(end.ID, m.Run.Train != nil)
+		a.files.RemoveUnusedDir(m.Run)
 	})
 }

@@ -20,7 +20,7 @@ func TestASupersededCheckpointGoesInTimeAndOtherFilesStay(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer a.Close()
-	defer a.runner.Close()
+	defer a.node.Runner.Close()
 	write := func(epoch, name, text string) string {
 		path := filepath.Join(dir, epoch, name)
 		os.MkdirAll(filepath.Dir(path), 0o755)
@@ -37,21 +37,21 @@ func TestASupersededCheckpointGoesInTimeAndOtherFilesStay(t *testing.T) {
 	order := workload.TrainOrder{Job: 7, Spec: workload.Spec{Checkpoint: workload.Checkpoint{Dir: dir}}}
 	expect := func(when string, want map[string]bool) {
 		t.Helper()
-		a.expire("7.json")
+		a.files.Expire("7.json")
 		for name, stays := range want {
 			if _, err := os.Stat(filepath.Join(dir, name)); (err == nil) != stays {
 				t.Errorf("%s: %s: got %v, want it to stay: %v", when, name, err, stays)
 			}
 		}
 	}
-	a.retire(order, []string{"epoch-1"})
+	a.files.Retire(order, []string{"epoch-1"})
 	now = now.Add(2 * workload.CheckpointRetention)
 	expect("without a retention", map[string]bool{"epoch-1/state": true})
 
 	order.Retention = workload.CheckpointRetention
-	a.retire(order, []string{"epoch-1", "epoch-2", "epoch-3"})
+	a.files.Retire(order, []string{"epoch-1", "epoch-2", "epoch-3"})
 	now = now.Add(order.Retention - time.Minute)
-	a.retire(order, []string{"epoch-1", "epoch-2"}) // The job needs the third again.
+	a.files.Retire(order, []string{"epoch-1", "epoch-2"}) // The job needs the third again.
 	expect("before their time", map[string]bool{"epoch-1/state": true})
 	now = now.Add(time.Minute)
 	expect("at their time", map[string]bool{"epoch-1": false, "epoch-2/state": false, "epoch-2/best": true, "epoch-3/state": true})

@@ -19,6 +19,9 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
 	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/agent/parts/miners"
+	"github.com/sluice-project/sluice/agent/parts/part"
+	"github.com/sluice-project/sluice/agent/parts/payouts"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
@@ -82,7 +85,7 @@ type hall struct {
 	wg     sync.WaitGroup
 	mu     sync.Mutex
 	ended  reconcile.Together
-	payees map[workload.DeviceID]payee
+	payees map[workload.DeviceID]payouts.Payee
 
 	rises                             []int64 // of each second
 	steepest                          int64
@@ -100,7 +103,7 @@ const hallWallet = "account"
 func newHall(t *testing.T, size hallSize) *hall {
 	h := &hall{T: t, hallSize: size, random: rand.New(rand.NewPCG(*hallSeed, 0)), began: time.Now(), state: reconcile.New("h", reconcile.Durable{}, nil),
 		endpoints: []string{"stratum+tcp://a.example:3333", "stratum+tcp://b.example:3333"}, parked: func(int) bool { return false },
-		ordered: map[workload.DeviceID]workload.Assignment{}, runs: map[reconcile.RunID]*hallRun{}, payees: map[workload.DeviceID]payee{}}
+		ordered: map[workload.DeviceID]workload.Assignment{}, runs: map[reconcile.RunID]*hallRun{}, payees: map[workload.DeviceID]payouts.Payee{}}
 	h.ctx = control.WithDialer(t.Context(), h.Dial)
 	var targets []netip.Addr
 	for addr := netip.MustParseAddr("127.16.0.1"); len(targets) < size.miners+4; addr = addr.Next() {
@@ -171,7 +174,7 @@ func (h *hall) step(e reconcile.Event) {
 
 func (h *hall) worker(run reconcile.Run) (argv []string, name string) {
 	dev, _ := h.set.Device(run.Devices[0])
-	argv, err := meta{Run: run}.command((&Config{Node: "h"}).minerLocals(dev))
+	argv, err := part.Meta{Run: run}.Command((&part.Node{Name: "h"}).MinerLocals(dev))
 	if err != nil {
 		h.Fatal(err)
 	}
@@ -220,7 +223,7 @@ func (h *hall) plan(changed bool) {
 	for _, d := range h.set.Devices() {
 		a := workload.Assignment{Device: d.ID, Use: workload.Use{Kind: workload.Parked}, Rests: true}
 		load.Watts += load.Largest
-		if d.Code != codeGone && !h.parked(d.ID.Slot()) {
+		if d.Code != miners.CodeGone && !h.parked(d.ID.Slot()) {
 			a = workload.Assignment{Device: d.ID, Use: workload.Use{Kind: workload.Mining, Option: "BTC"}, Lease: 48 * time.Hour, StopGrace: 10 * time.Second,
 				Mine: &workload.MineOrder{Pool: "p", Endpoints: h.endpoints, Wallet: hallWallet, Watts: load.Largest,
 					Command: []string{"sluice", "agent", "steer", "--pool", "{pool.endpoint}", "--worker", "{wallet.address}.{device.address.x}"}}}
@@ -236,7 +239,7 @@ func (h *hall) plan(changed bool) {
 		h.serial++
 		p.Ramp = workload.Ramps(h.ramp, []workload.Load{load})[0]
 		h.step(reconcile.PlanReceived{Plan: p, Heard: h.now().Boot})
-		applyRestOrders(h.set, h.state, h.now())
+		miners.ApplyRestOrders(h.set, h.state, h.now())
 	}
 }
 
@@ -257,14 +260,14 @@ func (h *hall) measure() {
 		if s, err := h.set.Sample(h.ctx, run.Devices[0]); err == nil && s.User != "" && run.Phase == reconcile.RunRunning {
 			_, worker := h.worker(run)
 			var strays bool
-			if h.payees[s.Device], strays, _ = h.payees[s.Device].observeSample(run, s, worker, h.now().Boot); strays {
+			if h.payees[s.Device], strays, _ = h.payees[s.Device].ObserveSample(run, s, worker, h.now().Boot); strays {
 				h.alarm("theft at %s: %s instead of %s", s.Device, s.User, worker)
 			}
 		}
 	}
 	h.plan(false)
-	h.step(reconcile.Measured{Machines: machines(h.set)})
-	applyRestOrders(h.set, h.state, h.now())
+	h.step(reconcile.Measured{Machines: miners.Machines(h.set)})
+	miners.ApplyRestOrders(h.set, h.state, h.now())
 }
 
 func (h *hall) alarm(format string, args ...any) {
@@ -302,7 +305,7 @@ func (h *hall) second(busy bool) {
 		h.step(ended)
 	}
 	if waits && time.Now().Second()%10 == 0 { // as often as an agent does, however seldom the hall is measured here
-		applyRestOrders(h.set, h.state, h.now())
+		miners.ApplyRestOrders(h.set, h.state, h.now())
 	}
 	var rise int64
 	if busy || waits || time.Now().Second() == 0 {

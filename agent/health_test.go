@@ -227,7 +227,7 @@ func TestHeatIsCutWithoutALeader(t *testing.T) {
 	l.mu.Unlock()
 	runs := func() (n int, first bool) {
 		done := make(chan struct{})
-		a.call(t.Context(), func() {
+		a.Call(t.Context(), func() {
 			_, first = a.controller.State.RunOn("n1/0")
 			n = len(a.controller.State.Runs)
 			close(done)
@@ -242,7 +242,7 @@ func TestHeatIsCutWithoutALeader(t *testing.T) {
 		if n, first := runs(); n != 1 || first {
 			t.Fatal("something runs on a device that is too hot, or its neighbour was stopped")
 		}
-		a.call(t.Context(), func() { a.apply(reconcile.Tick{}) })
+		a.Call(t.Context(), func() { a.Apply(reconcile.Tick{}) })
 	}
 	l.is("n1/0", workload.InQuarantine, workload.FaultHot)
 	l.is("n1/1", workload.Healthy, "")
@@ -332,7 +332,7 @@ func TestDriversAreTold(t *testing.T) {
 	p.with(func() {
 		p.err = &device.OpenError{State: workload.DriverMismatch, Err: &workload.Error{Kind: workload.Unavailable, Text: "upgraded", Next: "reboot"}}
 	})
-	a.fresh <- struct{}{}
+	a.inventory.RequestDiscovery()
 	l.is("n1/0", workload.Failing, "driver")
 	wait.Until(t, "the driver's state is told", func() bool {
 		l.mu.Lock()
@@ -340,7 +340,7 @@ func TestDriversAreTold(t *testing.T) {
 		return len(l.drivers) == 2 && l.drivers[0].Driver == device.IsolationDriver && l.drivers[1].State == string(workload.DriverMismatch) && l.drivers[1].Next == "reboot"
 	})
 	p.with(func() { p.err, p.extra = nil, true })
-	a.fresh <- struct{}{}
+	a.inventory.RequestDiscovery()
 	l.connected(2)
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -2,11 +2,43 @@ package agent
 
 import (
 	"context"
+	"sync"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/parts/part"
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/store"
 	"github.com/sluice-project/sluice/workload"
 )
+
+// loop implements part.Loop. It holds the reconciler and the record, and knows no part.
+type loop struct {
+	node  *part.Node
+	ctx   context.Context // of Run
+	calls chan func()     // from other goroutines into the loop
+	wg    sync.WaitGroup
+
+	controller    *reconcile.Controller
+	pendingEvents eventBatch
+	execute       func([]reconcile.Effect)
+
+	store   *store.Store
+	record  store.Record  // what the controller does not keep itself
+	dirty   bool          // record differs from the disk in something that can wait
+	failed  bool          // the newest save did not succeed
+	saved   time.Duration // CLOCK_BOOTTIME, of the newest save
+	savedIn time.Duration // how long it took
+}
+
+func (l *loop) Context() context.Context { return l.ctx }
+
+func (l *loop) Go(f func()) { l.wg.Go(f) }
+
+func (l *loop) State() *reconcile.State { return &l.controller.State }
+
+func (l *loop) Clocks() reconcile.Now { return l.controller.Now(l.reading()) }
+
+func (l *loop) SaveAfter(age time.Duration) { l.dirty = l.dirty || l.node.Boottime()-l.saved >= age }
 
 // eventBatch holds the workload events that the reconciler has not received yet. When a hall of miners starts
 // or stops, its events share one step and one disk write.
@@ -15,81 +47,62 @@ type eventBatch struct {
 	then   []func()
 }
 
-// maxBatch bounds a batch, because heartbeats and orders must not wait long.
-const maxBatch = 1024
-
-// batchEvents handles the calls and exits that are already waiting, and applies their events as one batch.
-func (a *Agent) batchEvents() {
-	for range maxBatch {
-		select {
-		case call := <-a.calls:
-			call()
-		case end := <-a.runner.Ends():
-			a.runEnded(end)
-		default:
-			a.flushEvents()
-			return
-		}
-	}
-	a.flushEvents()
-}
-
 // queueEvent queues an event, which the reconciler gets before anything else. It calls then once the event's
 // consequences are on disk.
-func (a *Agent) queueEvent(e reconcile.Event, then func()) {
-	a.pendingEvents.events = append(a.pendingEvents.events, e)
+func (l *loop) queueEvent(e reconcile.Event, then func()) {
+	l.pendingEvents.events = append(l.pendingEvents.events, e)
 	if then != nil {
-		a.pendingEvents.then = append(a.pendingEvents.then, then)
+		l.pendingEvents.then = append(l.pendingEvents.then, then)
 	}
 }
 
 // flushEvents applies the queued events to the reconciler.
-func (a *Agent) flushEvents() {
-	if len(a.pendingEvents.events) == 0 {
+func (l *loop) flushEvents() {
+	if len(l.pendingEvents.events) == 0 {
 		return
 	}
-	now := a.pendingEvents
-	a.pendingEvents = eventBatch{}
-	a.execute(a.controller.Apply(reconcile.Together(now.events), a.reading()))
+	now := l.pendingEvents
+	l.pendingEvents = eventBatch{}
+	l.execute(l.controller.Apply(reconcile.Together(now.events), l.reading()))
 	for _, then := range now.then {
 		then()
 	}
 }
 
-// call runs f in the loop, or drops it once the agent ends.
-func (a *Agent) call(ctx context.Context, f func()) {
+// Call runs f in the loop, or drops it once the agent ends.
+func (l *loop) Call(ctx context.Context, f func()) {
 	select {
-	case a.calls <- f:
+	case l.calls <- f:
 	case <-ctx.Done():
 	}
 }
 
-// apply steps the reconciler and executes what it asks for, in order. When the
+// Apply steps the reconciler and executes what it asks for, in order. When the
 // disk refuses, what had to be on it first is not done: it fails as a start
 // does and is tried again later. Stops and leases that are cut short wait for no
 // disk.
-func (a *Agent) apply(event reconcile.Event) {
-	a.flushEvents()
-	a.execute(a.controller.Apply(event, a.reading()))
+func (l *loop) Apply(event reconcile.Event) {
+	l.flushEvents()
+	l.execute(l.controller.Apply(event, l.reading()))
 }
 
-// save writes the record; failures are loud and harmless to what runs.
-func (a *Agent) save() bool {
-	a.record.Memory = a.controller.Memory
-	began := a.config.Boottime()
-	defer func() { a.saved = a.config.Boottime(); a.savedIn = a.saved - began }()
-	if err := a.store.save(a.record); err != nil {
-		a.config.Log.Error("agent state not written", "error", err)
-		a.dirty, a.failed = true, true
+// Save writes the record; failures are loud and harmless to what runs.
+func (l *loop) Save() bool {
+	l.record.Memory = l.controller.Memory
+	began := l.node.Boottime()
+	defer func() { l.saved = l.node.Boottime(); l.savedIn = l.saved - began }()
+	if err := l.store.Save(l.record); err != nil {
+		l.node.Log.Error("agent state not written", "error", err)
+		l.dirty, l.failed = true, true
 		return false
 	}
-	a.dirty, a.controller.Dirty, a.failed = false, false, false
+	l.dirty, l.controller.Dirty, l.failed = false, false, false
 	return true
 }
 
 // reading of the node's own clocks.
-func (a *Agent) reading() reconcile.Reading {
-	return reconcile.Reading{BootID: a.boot, Boot: a.config.Boottime(), Wall: workload.Instant(a.config.Now().UnixMilli())}
+func (l *loop) reading() reconcile.Reading {
+	return reconcile.Reading{BootID: l.node.Boot, Boot: l.node.Boottime(), Wall: workload.Instant(l.node.Now().UnixMilli())}
 }
 
 // saveEvery is how soon the disk has what can wait. A slow one has it later: patience keeps

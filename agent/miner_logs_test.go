@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/agent/parts/access"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
@@ -42,5 +43,7 @@ func TestAMinersLogOutlastsItsRunWithoutSecrets(t *testing.T) {
 	l.awaitLog(4, line(3))
 	request(&pb.LogRequest{Id: 5, Previous: true})
 	l.awaitLog(5, line(2))
-	wait.Until(t, "the oldest log goes", func() bool { return len(minerRuns("n1/0", filepath.Join(c.DataDir, minerLogsDir))) == keptMinerLogs })
+	wait.Until(t, "the oldest log goes", func() bool {
+		return len(access.MinerRuns("n1/0", filepath.Join(c.DataDir, access.MinerLogsDir))) == access.KeptMinerLogs
+	})
 }

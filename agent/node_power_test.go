@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/parts/telemetry"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
@@ -18,7 +19,7 @@ func TestNodeReportsItsOwnDraw(t *testing.T) {
 	l := newLeader(t)
 	c := config(t.TempDir(), l.address)
 	var broken atomic.Bool
-	c.NodePower = NodePower{Stated: workload.NodeDraw{Idle: 400, Busy: 1000}, Every: 20 * time.Millisecond, Meter: func(context.Context) (int64, error) {
+	c.NodePower = telemetry.NodePower{Stated: workload.NodeDraw{Idle: 400, Busy: 1000}, Every: 20 * time.Millisecond, Meter: func(context.Context) (int64, error) {
 		if broken.Load() {
 			return 0, errors.New("no answer")
 		}
@@ -34,7 +35,7 @@ func TestNodeReportsItsOwnDraw(t *testing.T) {
 		})
 	}
 	fails := func() bool {
-		return slices.ContainsFunc(l.drivers, func(s *pb.DriverStatus) bool { return s.Driver == nodeMeterDriver })
+		return slices.ContainsFunc(l.drivers, func(s *pb.DriverStatus) bool { return s.Driver == telemetry.NodeMeterDriver })
 	}
 	await("a GPU bears a quarter of the stated draw", func() bool {
 		share := l.devices["n1/3"].GetNodeDraw()

@@ -17,7 +17,7 @@ func TestHeartbeatsKeepTheLeadersPace(t *testing.T) {
 	a := run(t, config(t.TempDir(), l.address))
 	wait.Until(t, "the node knows the pace", func() bool {
 		known := make(chan bool, 1)
-		a.call(t.Context(), func() { known <- a.pace() == pace })
+		a.Call(t.Context(), func() { known <- a.session.Pace() == pace })
 		return <-known
 	})
 	from := time.Now().UnixMilli() + 1

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/agent/parts/payouts"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/payout"
@@ -55,7 +56,7 @@ func TestUnsignedWalletIsNotMinedFor(t *testing.T) {
 		defer s.l.mu.Unlock()
 		return s.l.devices["n1/0"].GetCode()
 	}
-	wait.Until(t, "the device says why", func() bool { return code() == payoutFault })
+	wait.Until(t, "the device says why", func() bool { return code() == payouts.Fault })
 	good := order
 	good.Epoch = 7
 	s.l.send(private, with("ours"), good)

@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-project/sluice/agent/mining/diversion"
 	"github.com/sluice-project/sluice/agent/mining/stratum"
 	"github.com/sluice-project/sluice/agent/mining/stratum/practice"
+	"github.com/sluice-project/sluice/agent/parts/payouts"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/test/testenv"
@@ -103,7 +104,7 @@ func TestAThiefIsStoppedOnlyUnderASignatureAndReturnsByARelease(t *testing.T) {
 	note := func() string {
 		s.l.mu.Lock()
 		defer s.l.mu.Unlock()
-		if d := s.l.devices["n1/0"]; d.GetCode() == payoutFault {
+		if d := s.l.devices["n1/0"]; d.GetCode() == payouts.Fault {
 			return d.GetNote()
 		}
 		return ""
@@ -143,19 +144,19 @@ func TestAStopOutlastsTheAgentUntilItsTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	first.record.PlanBody, first.record.PlanSignature = body, ed25519.Sign(private, body)
-	first.accuse(reconcile.Run{Devices: []workload.DeviceID{order.Device}, Mine: order.Mine}, diversion.Finding{Text: "theft"})
+	first.payouts.Accuse(reconcile.Run{Devices: []workload.DeviceID{order.Device}, Mine: order.Mine}, diversion.Finding{Text: "theft"})
 	first.Close()
 	next, err := New(c)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer next.Close()
-	if got := next.payoutOrder(order.Device).Barred; !strings.Contains(got, "theft") {
+	if got := next.payouts.Order(order.Device).Barred; !strings.Contains(got, "theft") {
 		t.Errorf("after a restart: got %q, want the stop", got)
 	}
-	next.config.Now = func() time.Time { return time.Now().Add(time.Hour) }
-	next.updateBars()
-	if got := next.payoutOrder(order.Device).Barred; got != "" {
+	next.node.Now = func() time.Time { return time.Now().Add(time.Hour) }
+	next.payouts.UpdateBars()
+	if got := next.payouts.Order(order.Device).Barred; got != "" {
 		t.Errorf("after an hour: got %q, want no stop", got)
 	}
 }

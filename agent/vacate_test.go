@@ -8,7 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/parts/part"
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
@@ -86,8 +88,8 @@ func TestC6UnkillableProcessQuarantinesItsDeviceAlone(t *testing.T) {
 	t.Run("first agent", func(t *testing.T) {
 		a := run(t, c)
 		l.connected(1)
-		a.call(t.Context(), func() {
-			a.stuck(reconcile.Run{Devices: []workload.DeviceID{"n1/0"}}, []shim.Process{left})
+		a.Call(t.Context(), func() {
+			a.occupancy.QuarantineStuck(&part.End{Run: reconcile.Run{Devices: []workload.DeviceID{"n1/0"}}, Ended: runner.Ended{Exit: shim.Exit{Stuck: []shim.Process{left}}}})
 		})
 		l.is("n1/0", workload.InQuarantine, "unkillable")
 	})
@@ -124,7 +126,7 @@ func TestWhatEndsAtOnceLeavesItsDeviceParked(t *testing.T) {
 				return true // it was quicker
 			}
 			held := make(chan bool, 1)
-			a.call(t.Context(), func() { held <- endsMeanwhile(a) })
+			a.Call(t.Context(), func() { held <- endsMeanwhile(a) })
 			return <-held
 		})
 		l.await("exited", "n1/0", epoch)
@@ -143,7 +145,7 @@ func endsMeanwhile(a *Agent) bool {
 			continue
 		}
 		for range 500 {
-			if _, err := os.Stat(filepath.Join(a.runner.Dir(string(id)), shim.ExitFile)); err == nil {
+			if _, err := os.Stat(filepath.Join(a.node.Runner.Dir(string(id)), shim.ExitFile)); err == nil {
 				time.Sleep(20 * time.Millisecond) // the runner and the start's worker have yet to say so
 				return true
 			}

@@ -16,6 +16,8 @@ import (
 	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/guest/claim"
+	"github.com/sluice-project/sluice/agent/offline"
+	"github.com/sluice-project/sluice/agent/parts/occupancy"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/wait"
@@ -74,7 +76,7 @@ func startNamed(t *testing.T, name string) int {
 	expect.NoError(t, err)
 	expect.NoError(t, cmd.Start())
 	t.Cleanup(func() { cmd.Wait() })
-	wait.Until(t, "it has its name", func() bool { return processName(cmd.Process.Pid) == name[:min(len(name), 15)] })
+	wait.Until(t, "it has its name", func() bool { return occupancy.ProcessName(cmd.Process.Pid) == name[:min(len(name), 15)] })
 	return cmd.Process.Pid
 }
 
@@ -105,7 +107,7 @@ func TestAGPUInUseAtTheFirstStartIsNotFaulty(t *testing.T) {
 	n.list(fmt.Sprint(python))
 	a := run(t, n.config)
 	n.connected(1)
-	wait.Until(t, "the process is seen", func() bool { return len(a.others.current()) > 0 })
+	wait.Until(t, "the process is seen", func() bool { return len(a.occupancy.UsedByOthers()) > 0 })
 	n.send(private, nil, jobOf(1, 5, "true", 0)...)
 	expect.Equal(t, "note", n.await("start_failed", "n1/0", 5).Note, fmt.Sprintf("device n1/0: it is used by pid %d (python)", python))
 	n.awaitForeign(fmt.Sprintf("pid %d (python)", python))
@@ -122,13 +124,13 @@ func TestOnlyAForcedDrainRebootsUnderOthers(t *testing.T) {
 	n.await("freed", "n1/0", 9)
 	for _, force := range []bool{false, true} {
 		step := make(chan workload.ServiceStep)
-		a.call(t.Context(), func() {
-			a.beginMaintenance(&workload.Service{Order: 1, Reboot: true, Force: force})
+		a.Call(t.Context(), func() {
+			a.maintenance.Begin(&workload.Service{Order: 1, Reboot: true, Force: force})
 			step <- a.record.Service.Step
 		})
 		expect.Equal(t, "reboots", <-step == workload.StepRebooting, force)
 	}
-	wait.Until(t, "the command ends", func() bool { return !a.stillRuns("reboot") })
+	wait.Until(t, "the command ends", func() bool { return !a.maintenance.StillRuns("reboot") })
 }
 
 func TestYieldClearsAGPU(t *testing.T) {
@@ -154,22 +156,22 @@ func TestYieldClearsAGPU(t *testing.T) {
 				running.Wait()
 			}
 			if when == "the shim hangs too" {
-				expect.NoError(t, unix.Kill(parentOf(miner), unix.SIGSTOP))
+				expect.NoError(t, unix.Kill(occupancy.ParentOf(miner), unix.SIGSTOP))
 			}
 			yield := func(gpus ...string) error {
 				c := claim.Claim{By: "ann", For: time.Hour}
-				return Yield(t.Context(), YieldRequest{DataDir: n.config.DataDir, GPUs: gpus, Claim: c, NewDriver: n.newDriver})
+				return offline.Yield(t.Context(), offline.YieldRequest{DataDir: n.config.DataDir, GPUs: gpus, Claim: c, NewDriver: n.newDriver})
 			}
 			expect.Equal(t, "an unknown GPU", workload.KindOf(yield("0", "7")), workload.NotFound)
-			expect.Equal(t, "the miner lives after that", alive(miner), true)
+			expect.Equal(t, "the miner lives after that", occupancy.Alive(miner), true)
 			for _, name := range []string{"0", "GPU-a"} {
 				callers.Go(func() {
-					expect.Equal(t, "error, miner and limit", fmt.Sprint(yield(name), alive(miner), " ", n.script.Limit("GPU-a")), "<nil> false 320000")
+					expect.Equal(t, "error, miner and limit", fmt.Sprint(yield(name), occupancy.Alive(miner), " ", n.script.Limit("GPU-a")), "<nil> false 320000")
 				})
 			}
 			callers.Wait()
 			expect.Equal(t, "a job's GPU", workload.KindOf(yield()), workload.Conflict)
-			expect.Equal(t, "the job lives", alive(job), true)
+			expect.Equal(t, "the job lives", occupancy.Alive(job), true)
 			if when == "the agent runs" {
 				n.awaitForeign("ann")
 			}

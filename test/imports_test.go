@@ -96,6 +96,8 @@ var forbidden = []struct {
 	{"scheduler", []string{"scheduler/replay/plot"}, []string{"golang.org/x/image/"}, "pictures are drawn in scheduler/replay/plot"},
 	{"test/faultsim", nil, []string{"net", "sync"},
 		"a simulated cluster is a function of its seed"},
+	{"agent/parts", nil, []string{module + "agent/parts", "!" + module + "agent/parts/part"},
+		"a part names another's methods in its Needs, and agent/parts.go joins the two"},
 	{"agent/reconcile", nil, []string{module + "scheduler", module + "proto", "math/rand", "os", "net", "sync"},
 		"the agent's step is pure, so that the simulator runs the same"},
 	{"agent/device/supervise", nil, []string{module + "agent/runner", module + "agent/device/netminer", module + "proto", "math/rand", "os", "net", "sync"},
@@ -155,6 +157,9 @@ var unreachable = []struct {
 	{[]string{"scheduler/api/rest", "scheduler/api/metrics"}, nil, []string{"scheduler/api"}, "REST and metrics declare what they need"},
 	{[]string{"scheduler/..."}, nil, []string{"cmd/..."}, "other programs can use the scheduler's packages: none knows a command line"},
 	{[]string{"agent/..."}, nil, []string{"scheduler/..."}, "an agent shares only the vocabulary and the wire with the scheduler"},
+	{[]string{"agent/parts/..."}, nil, []string{"agent", "agent/store", "agent/offline"}, "a part gets the node and its Needs, never the whole agent or its record"},
+	{[]string{"agent/device/...", "agent/guest/...", "agent/mining/...", "agent/reconcile", "agent/runner/..."}, nil, []string{"agent/parts/..."},
+		"the parts use these packages, which know no loop"},
 	{[]string{"proto/..."}, nil, []string{"cmd/...", "scheduler/...", "agent/..."}, "other people's programs import the client"},
 	{[]string{"cmd/...", "scheduler/...", "agent/...", "proto/...", "workload/..."}, nil, []string{"test/..."}, "the product contains no test tool"},
 }

@@ -22,6 +22,8 @@ import (
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
 	"github.com/sluice-project/sluice/agent/device/nvml"
+	"github.com/sluice-project/sluice/agent/offline"
+	"github.com/sluice-project/sluice/agent/parts/maintenance"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
@@ -82,7 +84,7 @@ func (s *gpuSite) node(t *testing.T, name, model string, cards int) *gpuNode {
 	n.config = agent.Config{Node: workload.NodeID(name), Site: "hall", Hall: "air", Address: "127.0.0.1", DataDir: s.h.path(name), Servers: servers, Cluster: cred.Trust().Cluster,
 		SelfPath: s.h.exe, StartPath: s.h.exe + "-slurm", Available: &s.available, VerifyPlan: identity.NewPlanVerifier(cred.Trust()).Verify,
 		TLS:         func() (*tls.Config, error) { return identity.AgentTLS(cred), nil },
-		Maintenance: agent.Maintenance{Reboot: "touch " + s.h.path(name+".reboot")}}
+		Maintenance: maintenance.Commands{Reboot: "touch " + s.h.path(name+".reboot")}}
 	t.Cleanup(func() { n.stop() })
 	return n
 }
@@ -114,7 +116,7 @@ func (n *gpuNode) restart() {
 // with a sound driver and its cards.
 func (n *gpuNode) reboot(lost string) {
 	n.stop()
-	_, err := agent.Clear(context.Background(), agent.Config{DataDir: n.config.DataDir})
+	_, err := offline.Clear(context.Background(), agent.Config{DataDir: n.config.DataDir})
 	if err = errors.Join(err, os.RemoveAll(filepath.Join(n.config.DataDir, lost))); err != nil {
 		n.t.Error(err)
 	}
@@ -238,7 +240,7 @@ func TestMaintenanceThatFails(t *testing.T) {
 	bad, next := s.node(t, "n01", "V100", 2), s.node(t, "n02", "V100", 1)
 	sick := s.h.path("sick")
 	bad.config.SampleEvery = 200 * time.Millisecond
-	bad.config.Maintenance = agent.Maintenance{Update: "echo E: broken packages; exit 100", Reboot: bad.config.Maintenance.Reboot, TestFor: time.Millisecond, CheckEvery: 200 * time.Millisecond,
+	bad.config.Maintenance = maintenance.Commands{Update: "echo E: broken packages; exit 100", Reboot: bad.config.Maintenance.Reboot, TestFor: time.Millisecond, CheckEvery: 200 * time.Millisecond,
 		Check: fmt.Sprintf(`if [ "$SLUICE_CHECK" = start ] && [ -e %[1]s.soon ]; then mv %[1]s.soon %[1]s; fi; ! cat %[1]s 2>/dev/null`, sick)}
 	for _, n := range []*gpuNode{bad, next} {
 		n.reboot("runs")

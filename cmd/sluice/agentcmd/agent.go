@@ -19,6 +19,8 @@ import (
 	"github.com/sluice-project/sluice/agent/device/serial"
 	"github.com/sluice-project/sluice/agent/device/sim"
 	"github.com/sluice-project/sluice/agent/device/startup"
+	"github.com/sluice-project/sluice/agent/parts/occupancy"
+	"github.com/sluice-project/sluice/agent/parts/payouts"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
@@ -60,7 +62,7 @@ func Command(a *command.App) *cobra.Command {
 				return cli.Usagef("--hot-gpu and --hot-asic must be positive degrees Celsius, or 0 for no limit")
 			}
 			conf.HotGPU, conf.HotASIC = temperatureLimit(hotGPU), temperatureLimit(hotASIC)
-			if conf.PayoutKey != "" && conf.PayoutKey != agent.NoPayoutKey {
+			if conf.PayoutKey != "" && conf.PayoutKey != payouts.NoPayoutKey {
 				if err := payout.CheckKey(conf.PayoutKey); err != nil {
 					return &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--payout-key: %w", err).Hint("%s", workload.NextOf(err))}
 				}
@@ -129,7 +131,7 @@ func Command(a *command.App) *cobra.Command {
 	f.BoolVar(&conf.OwnAccounts, "own-accounts", true, "if the agent is root, give separate Linux accounts to miners and to jobs that name no user")
 	power.add(f)
 	addMaintenanceFlags(f, &conf.Maintenance)
-	command.DurationVar(f, &conf.YieldLinger, "yield-linger", agent.DefaultYieldLinger,
+	command.DurationVar(f, &conf.YieldLinger, "yield-linger", occupancy.DefaultYieldLinger,
 		"how long a GPU stays free after the last process that Sluice did not start")
 	addGuestFlags(f, &conf.Guest)
 	addGuestDaemonFlags(f, &conf.Guest)
@@ -156,7 +158,7 @@ func Run(ctx context.Context, conf agent.Config, token string) error {
 	}
 	conf.DataDir = dir
 	identityDir := filepath.Join(conf.DataDir, "identity")
-	cred, err := enroll.Node(ctx, conf.KnownServers(), token, string(conf.Node), identityDir)
+	cred, err := enroll.Node(ctx, conf.Dialer().KnownServers(), token, string(conf.Node), identityDir)
 	if err != nil {
 		return err
 	}
@@ -188,7 +190,7 @@ func Run(ctx context.Context, conf agent.Config, token string) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return ag.Run(ctx) })
 	group.Go(func() error {
-		return enroll.Renew(ctx, cred, renewNow, conf.KnownServers, string(conf.Node), identityDir, conf.Log)
+		return enroll.Renew(ctx, cred, renewNow, conf.Dialer().KnownServers, string(conf.Node), identityDir, conf.Log)
 	})
 	err = group.Wait()
 	if errors.Is(err, context.Canceled) {

@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/device/checkup"
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/agent/store"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/release"
@@ -56,7 +56,7 @@ func checkGPUs(ctx context.Context, a *command.App, dataDir string) (checkup.Rep
 	}
 	driver := nvml.New(nvml.Config{})
 	defer driver.Close()
-	node := checkup.Node{Shim: []string{self, "shim"}, OwnAccounts: true, Managed: agent.AgentRuns(dataDir)}
+	node := checkup.Node{Shim: []string{self, "shim"}, OwnAccounts: true, Managed: store.AgentRuns(dataDir)}
 	node.Available = shim.Survey(node.Shim)
 	report, err := node.Run(ctx, driver, func(d checkup.Device) {
 		fmt.Fprintln(a.Out, cli.Clean(d.UUID))

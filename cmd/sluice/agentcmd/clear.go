@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/agent/offline"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/workload/display"
@@ -32,7 +33,7 @@ func agentClearCommand(a *command.App) *cobra.Command {
 			if cred, err := identity.LoadCredential(filepath.Join(conf.DataDir, "identity")); err == nil { // Jobs must end without one too.
 				conf.TLS = func() (*tls.Config, error) { return identity.AgentTLS(cred), nil }
 			}
-			n, err := agent.Clear(cmd.Context(), conf)
+			n, err := offline.Clear(cmd.Context(), conf.Dialer(), conf.Log)
 			if err == nil {
 				fmt.Fprintf(a.Out, "%s ended\n", display.Count(int64(n), "workload"))
 			}

@@ -10,9 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/sim"
+	"github.com/sluice-project/sluice/agent/parts/inventory"
+	"github.com/sluice-project/sluice/agent/parts/miners"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
@@ -84,7 +85,7 @@ func agentDevicesCommand(a *command.App) *cobra.Command {
 
 // addBenchmarks adds the agent's stored benchmarks, if they can be read.
 func (m *Machine) addBenchmarks(dir string) {
-	list, _ := agent.LoadBenchmarks(dir) // The agent reports a damaged file.
+	list, _ := miners.LoadBenchmarks(dir) // The agent reports a damaged file.
 	for i := range m.Devices {
 		d := &m.Devices[i]
 		d.Benchmarks = []workload.Benchmark{}
@@ -101,7 +102,7 @@ func SampleDevices(ctx context.Context, drivers []device.Driver) (Machine, error
 	set := device.NewSet("local", drivers, nil, 0)
 	m := Machine{Supports: listSupportedHardware(drivers), Devices: []ObservedDevice{}}
 	if self, err := os.Executable(); err == nil {
-		m.Drivers = append(m.Drivers, agent.IsolationStatus(shim.Survey([]string{self, "shim"}), true))
+		m.Drivers = append(m.Drivers, inventory.IsolationStatus(shim.Survey([]string{self, "shim"}), true))
 	}
 	for _, s := range set.DiscoverAwake(ctx) {
 		m.Drivers = append(m.Drivers, s.Report())

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/guest"
+	"github.com/sluice-project/sluice/agent/offline"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
@@ -28,7 +28,7 @@ func agentGiveBackCommand(a *command.App) *cobra.Command {
 			if undo {
 				return undoGiveBack(a, dir)
 			}
-			kind, node, err := agent.GiveBack(cmd.Context(), dir)
+			kind, node, err := offline.GiveBack(cmd.Context(), dir)
 			if err != nil {
 				return err
 			}

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/guest"
+	"github.com/sluice-project/sluice/agent/parts/occupancy"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/workload"
@@ -70,7 +70,7 @@ func agentLendCommand(a *command.App) *cobra.Command {
 			// The job's checkpoint signal may be any of these.
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2)
 			defer stop()
-			config, err := config.Complete(agent.GuestCache(dir))
+			config, err := config.Complete(occupancy.GuestCache(dir))
 			if err != nil {
 				return err
 			}

@@ -3,12 +3,12 @@ package agentcmd
 import (
 	"github.com/spf13/pflag"
 
-	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/agent/parts/maintenance"
 )
 
 // addMaintenanceFlags registers the flags that name the site's maintenance commands. None has a
 // default, because a node runs only what its owner configured.
-func addMaintenanceFlags(f *pflag.FlagSet, conf *agent.Maintenance) {
+func addMaintenanceFlags(f *pflag.FlagSet, conf *maintenance.Commands) {
 	f.StringVar(&conf.Check, "health-check", "", "shell command that runs before each job, after a failed one and every 5 min; the node starts no job while it fails")
 	f.StringVar(&conf.Update, "update-command", "", "shell command that \"sluice node drain --update\" runs on the empty node")
 	f.StringVar(&conf.Reboot, "reboot-command", "", "shell command that \"sluice node drain --reboot\" runs on the empty node, such as 'systemctl reboot'")

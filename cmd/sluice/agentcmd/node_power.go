@@ -3,8 +3,8 @@ package agentcmd
 import (
 	"github.com/spf13/pflag"
 
-	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/device/nodepower"
+	"github.com/sluice-project/sluice/agent/parts/telemetry"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -17,7 +17,7 @@ func (p *nodePowerFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&p.meter, "node-meter", "", "measure the machine's power with acpi (the kernel's power meter) or ipmi (ipmitool and DCMI); --node-power applies until the first reading")
 }
 
-func (p *nodePowerFlags) parse() (power agent.NodePower, err error) {
+func (p *nodePowerFlags) parse() (power telemetry.NodePower, err error) {
 	if p.stated != "" {
 		if power.Stated, err = workload.ParseNodeDraw(p.stated); err != nil {
 			return power, cli.Usagef("--node-power: %v", err)

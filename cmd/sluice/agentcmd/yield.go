@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/nvml"
+	"github.com/sluice-project/sluice/agent/offline"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
@@ -17,7 +17,7 @@ import (
 )
 
 type yieldOptions struct {
-	agent.YieldRequest
+	offline.YieldRequest
 	pid   int
 	limit time.Duration
 }
@@ -71,5 +71,5 @@ func (o *yieldOptions) run(a *command.App, cmd *cobra.Command) (err error) {
 	o.NewDriver = func() device.Driver { return nvml.New(nvml.Config{}) }
 	ctx, cancel := context.WithTimeout(cmd.Context(), o.limit)
 	defer cancel()
-	return agent.Yield(ctx, o.YieldRequest)
+	return offline.Yield(ctx, o.YieldRequest)
 }

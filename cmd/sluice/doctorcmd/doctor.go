@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/agent/parts/inventory"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
@@ -129,7 +129,7 @@ func checkIsolation(c doctor.Checkup) {
 	}
 	a := shim.Survey([]string{self, "shim"})
 	checkContainment(c, a.Contain)
-	if s := agent.IsolationStatus(a, true); s.State == workload.DriverOK {
+	if s := inventory.IsolationStatus(a, true); s.State == workload.DriverOK {
 		c.OK("isolation", "%s", s.Text)
 	} else {
 		c.Warn("isolation", s.Next, "%s", s.Text)

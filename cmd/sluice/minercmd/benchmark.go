@@ -12,10 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/rate"
 	"github.com/sluice-project/sluice/agent/mining/stratum/practice"
+	"github.com/sluice-project/sluice/agent/offline"
+	"github.com/sluice-project/sluice/agent/parts/miners"
+	"github.com/sluice-project/sluice/agent/store"
 	"github.com/sluice-project/sluice/cmd/sluice/agentcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
@@ -80,7 +82,7 @@ func runBenchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 	if b.limit <= 0 || b.warmUp < 0 {
 		return cli.Usagef("--limit must be positive, and --warm-up must not be negative")
 	}
-	if agent.AgentRuns(b.dir) {
+	if store.AgentRuns(b.dir) {
 		return workload.Errorf(workload.Conflict, "the agent of %s is running, and may be using the device", b.dir).
 			Hint("stop the agent first, or see its own benchmarks with `sluice agent devices`")
 	}
@@ -88,7 +90,7 @@ func runBenchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 	if err != nil {
 		return err
 	}
-	m := agent.Measurement{Order: order, WarmUp: b.warmUp, Limit: b.limit, ByShares: b.byShares, Precision: precision, Out: io.Discard}
+	m := miners.Measurement{Order: order, WarmUp: b.warmUp, Limit: b.limit, ByShares: b.byShares, Precision: precision, Out: io.Discard}
 	if m.Self, err = os.Executable(); err != nil {
 		return err
 	}
@@ -122,12 +124,12 @@ func runBenchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 	m.Progress = func(now workload.Benchmark) {
 		progress.Describe("%s +- %s %% by %d shares", workload.FormatHashrate(now.Hashrate), workload.Decimal(int64(now.HalfWidth())*100, 1), now.Shares)
 	}
-	trial, end, err := agent.Measure(ctx, m)
+	trial, end, err := miners.Measure(ctx, m)
 	progress.Stop()
 	if err != nil {
 		return err
 	}
-	if err := agent.KeepMeasured(b.dir, trial.Shares); err != nil {
+	if err := offline.KeepMeasured(b.dir, trial.Shares); err != nil {
 		fmt.Fprintf(a.Err, "not kept for the agent: %v\n", err)
 	}
 	result, _ := trial.Result(b.byShares)

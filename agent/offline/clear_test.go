@@ -1,0 +1,28 @@
+package offline
+
+import (
+	"testing"
+
+	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestAnASICMinesOnAfterAShutdownUnlessARuleNeedsItsSleep(t *testing.T) {
+	order := &workload.MineOrder{Command: []string{"sluice", "agent", "steer"}}
+	run := reconcile.Run{Devices: []workload.DeviceID{"n1/0"}, Mine: order}
+	mines := []workload.Assignment{{Device: "n1/0", Mine: order}}
+	for name, c := range map[string]struct {
+		plan workload.NodePlan
+		want bool
+	}{
+		"no rule":        {workload.NodePlan{Assignments: mines}, true},
+		"a ban ahead":    {workload.NodePlan{Assignments: mines, Bans: []workload.Window{{From: 1, Until: 2}}}, false},
+		"a cap ahead":    {workload.NodePlan{Assignments: mines, Caps: []workload.Cap{{Watts: 1}}}, false},
+		"signed wallets": {workload.NodePlan{Assignments: mines, Payouts: &workload.Payouts{}}, false},
+		"parked":         {workload.NodePlan{Assignments: []workload.Assignment{{Device: "n1/0"}, {Device: "n1/1", Mine: order}}}, false},
+	} {
+		if got := mayMineUnattended(c.plan, run); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}

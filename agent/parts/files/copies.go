@@ -1,0 +1,163 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"github.com/sluice-project/sluice/agent/runner"
+	pb "github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/checkpoint"
+	"github.com/sluice-project/sluice/workload/training"
+)
+
+// uploadCopy sends this node's part of a copy, or tells the leader that its files are gone.
+func (fm *Manager) uploadCopy(ctx context.Context, order workload.CopyOrder) error {
+	return inTurn(ctx, fm.transfers.uploads, func() error {
+		upload, err := fm.dataStore().Open(ctx, &pb.OpenUploadRequest{Dir: order.Dir, Upload: order.Upload})
+		if err != nil {
+			return err
+		}
+		done := &pb.FinishUploadRequest{}
+		done.Manifest, err = upload.Write(ctx, func(w io.Writer) error { return fm.packCopy(w, order, done) })
+		if errors.Is(err, runner.ErrStepGone) || errors.Is(err, runner.ErrFolderGone) {
+			fm.Log.Warn("a job's files get no copy in the store", "job", order.Job, "error", err)
+			done.Manifest = ""
+		} else if err != nil {
+			return err
+		}
+		_, err = upload.Finish(ctx, done)
+		return err
+	})
+}
+
+// packCopy writes the archive of a copy. It notes in done which checkpoint that holds.
+func (fm *Manager) packCopy(w io.Writer, order workload.CopyOrder, done *pb.FinishUploadRequest) error {
+	if order.Kind == workload.CopyFolder {
+		folder, err := fm.folderOf(order.Job, order.Tenant, order.Account, order.Root)
+		if err != nil {
+			return err
+		}
+		folder.Sparse = true
+		return folder.Pack(w)
+	}
+	saves, err := fm.openSaves(checkpointDir{Job: order.Job, Tenant: order.Tenant, Dir: order.CheckpointDir, Account: order.Account, Root: order.Root})
+	if err != nil {
+		return err
+	}
+	defer saves.Close()
+	if order.Kind == workload.CopyDirectory {
+		if saves.Empty() { // A replaced disk must not replace the copy.
+			return runner.ErrFolderGone
+		}
+		return saves.Pack(w)
+	}
+	epoch, found := training.EpochDir(order.Epoch), false
+	err = inEpoch(saves, epoch, func(root *os.Root, markers training.Markers) error {
+		var k checkpoint.Kept
+		k, found = markers.StepToCopy(order)
+		if !found {
+			return nil
+		}
+		done.Step = k.Step
+		if len(k.More) == 0 {
+			done.Path = k.Path
+		}
+		return runner.PackStep(w, root, epoch, order.Rank, k)
+	})
+	if err == nil && !found {
+		return runner.ErrStepGone
+	}
+	return err
+}
+
+// prepareFromStore brings an attempt's copies. A failure that is no fault of the job has it queue again.
+func (fm *Manager) prepareFromStore(order workload.TrainOrder, epoch workload.Epoch) error {
+	for _, in := range order.Inputs {
+		if !fm.Runner.HasInput(in.Key()) { // It was evicted while the plan was on its way.
+			return fmt.Errorf("%w: the node no longer has %s", errUnreachable, in.Name)
+		}
+	}
+	if order.Restore == nil {
+		return nil
+	}
+	restorer, err := fm.restorerFor(order)
+	if err == nil {
+		err = restorer.RestoreLost()
+	}
+	if err == nil {
+		err = fm.restoreStep(restorer, epoch)
+	}
+	return restoreError(err)
+}
+
+// restorerFor returns a restorer whose reads fail once the attempt is withdrawn.
+func (fm *Manager) restorerFor(order workload.TrainOrder) (runner.Restorer, error) {
+	store := fm.dataStore()
+	store.Call = func(_ context.Context, f func(pb.DataClient) error) error {
+		conn, err := fm.connectionFor(workload.AttemptID{Job: order.Job, Attempt: order.Attempt})
+		if err != nil {
+			return err
+		}
+		return f(pb.NewDataClient(conn))
+	}
+	folder, err := fm.folderOf(order.Job, order.Spec.Default().Tenant, order.Account, order.Root)
+	return runner.Restorer{
+		Order:     &order,
+		Folder:    folder,
+		OpenSaves: func() (*runner.Saves, error) { return fm.openSaves(checkpointDirOf(order)) },
+		Read:      func(tree workload.Tree, use func(io.Reader) error) error { return store.Read(fm.Context(), tree, use) },
+	}, err
+}
+
+// restoreSpare follows the fetch from the holder.
+func (fm *Manager) restoreSpare(order workload.TrainOrder) error {
+	restorer, err := fm.restorerFor(order)
+	if err != nil {
+		return nil // The start fails for the same reason.
+	}
+	holder := order.FolderHolder(slices.Index(training.Nodes(order.Devices), fm.Name))
+	return restoreError(restorer.RestoreMissing(holder == fm.Name))
+}
+
+func restoreError(err error) error {
+	switch kind := workload.KindOf(err); {
+	case err == nil:
+		return nil
+	case kind == workload.Unavailable || kind == workload.NotLeader:
+		return fmt.Errorf("%w: %v", errUnreachable, err)
+	}
+	return fmt.Errorf("the job's files cannot be copied from the store: %w", err)
+}
+
+// restoreStep leaves a node alone that has the step already, or a newer one that the job may use.
+func (fm *Manager) restoreStep(restorer runner.Restorer, epoch workload.Epoch) error {
+	order := restorer.Order
+	if len(order.Restore.Checkpoint) == 0 {
+		return nil
+	}
+	saves, err := restorer.OpenSaves()
+	if err != nil {
+		return err
+	}
+	defer saves.Close()
+	local := training.Local{Node: fm.Name, Epoch: epoch}
+	if err := saves.Read(func(dir string, epochs []string) { local.Saved = readEpochs(dir, epochs) }); err != nil {
+		return err
+	}
+	from, rank := training.Required(order.Course, local), slices.Index(training.Nodes(order.Devices), fm.Name)
+	if from == nil || local.Saved[training.EpochDir(from.Epoch)].Suffice(*from, rank) {
+		return nil
+	}
+	receive := func(archive io.Reader) error { return saves.Receive(archive, fm.Runner.Room(order.Disk)) }
+	for _, tree := range order.Restore.Checkpoint {
+		if err := restorer.Read(tree, receive); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,66 @@
+package miners
+
+import (
+	"os"
+
+	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// CodeGone is the fault of a device that its driver no longer finds.
+const CodeGone = "gone"
+
+// Machines lists the network devices and their addresses for the reconciler. One that its driver has given
+// up is left out: its next start fails, and the leader gives its power to another.
+func Machines(set *device.Set) map[workload.DeviceID]reconcile.Machine {
+	var out map[workload.DeviceID]reconcile.Machine
+	for _, d := range set.Devices() {
+		if address, asleep, roams := set.Whereabouts(d.ID); roams && d.Code != CodeGone {
+			if out == nil {
+				out = map[workload.DeviceID]reconcile.Machine{}
+			}
+			out[d.ID] = reconcile.Machine{Address: address, Asleep: asleep, Watts: set.WorkingWatts(d)}
+		}
+	}
+	return out
+}
+
+// ApplyRestOrders passes the present rest orders to the drivers.
+func (mm *Manager) ApplyRestOrders() {
+	ApplyRestOrders(mm.Devices, *mm.State(), mm.Clocks())
+}
+
+// ApplyRestOrders tells drivers which devices are ordered to rest. Standalone machines would otherwise keep working
+// for whoever configured them last. One that waits for its ramp step is left as it is.
+func ApplyRestOrders(set *device.Set, state reconcile.State, now reconcile.Now) {
+	resting, held := state.Resting(now), map[workload.DeviceID]bool{}
+	for _, run := range state.Runs { // a set: order does not matter
+		held[run.Devices[0]] = true
+	}
+	for _, d := range set.Devices() {
+		set.Rest(d.ID, resting[d.ID], state.MayWorkAsFound(d.ID))
+		if state.Waiting(d.ID) && !held[d.ID] && d.Seat.Address != "" {
+			set.SetUse(d.ID, device.Activity{Use: workload.Parked}) // Treat it as if its process had just ended.
+		}
+	}
+}
+
+// MarkLimits tells the pilot whether it may leave its machines mining when the node shuts down.
+func (mm *Manager) MarkLimits(plan *workload.NodePlan) {
+	file := shim.UnlimitedFile(mm.Runner.Dir("any"))
+	_, err := os.Stat(file)
+	marked, unlimited := err == nil, len(plan.Bans)+len(plan.Caps) == 0
+	switch {
+	case marked == unlimited:
+		return
+	case unlimited:
+		err = os.WriteFile(file, nil, 0o644)
+	default:
+		err = os.Remove(file)
+	}
+	if err != nil {
+		mm.Log.Warn("cannot record the coming bans and caps for a shutdown", "error", err)
+	}
+}
