@@ -25,46 +25,15 @@ from pathlib import Path
 from typing import Any
 
 from sluice import _pieces, _snapshot
+from sluice._api import Error as Error
+from sluice._api import JobStatus as JobStatus
+from sluice._api import _job_path, _nodes, _server_error
 
 _POLL_SECONDS = 0.5
 _READ_SECONDS = 60
 _UPLOAD_SECONDS = 600
 _TEMPORARY_KINDS = ("unavailable", "not_leader", "exhausted")
 _PROXY_KINDS = {429: "exhausted", 502: "unavailable", 503: "unavailable", 504: "unavailable"}
-
-
-class Error(Exception):
-    """A failed call. Programs branch on `kind`, such as "not_found"; `text` and `next` are for people."""
-
-    def __init__(self, kind: str, text: str, next: str = "", retry_after: float = 0) -> None:
-        super().__init__(kind, text, next, retry_after)
-        self.kind = kind
-        self.text = text
-        self.next = next
-        self.retry_after = retry_after
-
-    def __str__(self) -> str:
-        return f"{self.text} (next: {self.next})" if self.next else self.text
-
-
-@dataclass(frozen=True)
-class JobStatus:
-    """A job at one moment. Judge it by its phase, as a cancelled job can have exit code 0."""
-
-    id: str
-    phase: str
-    exit_code: int
-    fields: dict[str, Any] = field(repr=False)
-    """The server's whole answer."""
-
-    @property
-    def ended(self) -> bool:
-        return self.phase in ("succeeded", "failed", "cancelled")
-
-    @property
-    def nodes(self) -> list[str]:
-        """The nodes of the newest attempt, by rank."""
-        return _nodes(self.fields["attempts"][-1]) if self.fields["attempts"] else []
 
 
 @dataclass(frozen=True)
@@ -442,18 +411,6 @@ def _trusting(cacert: str | os.PathLike[str]) -> ssl.SSLContext:
 
 def _job_status(fields: dict[str, Any]) -> JobStatus:
     return JobStatus(fields["id"], fields["phase"], fields["exit_code"], fields)
-
-
-def _nodes(attempt: Mapping[str, Any]) -> list[str]:
-    return list(dict.fromkeys(device.partition("/")[0] for device in attempt["devices"]))
-
-
-def _job_path(job: str) -> str:
-    return "jobs/" + urllib.parse.quote(str(job), safe="")
-
-
-def _server_error(error: Mapping[str, str], retry_after: float = 0) -> Error:
-    return Error(error["kind"], error["text"], error.get("next", ""), retry_after)
 
 
 def _http_error(refusal: urllib.error.HTTPError) -> Error:

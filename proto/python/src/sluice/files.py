@@ -20,7 +20,8 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import IO
 
-from sluice.client import Client, Error, _job_path, _server_error
+from sluice._api import Error, _job_path, _server_error
+from sluice.client import Client
 
 _EXTENT = struct.Struct(">qq")
 _FORBIDDEN_ON_WINDOWS = re.compile(
