@@ -24,7 +24,7 @@ from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
-from sluice import _pieces, _snapshot
+from sluice import _pieces, _snapshot, files
 from sluice._api import Error as Error
 from sluice._api import JobStatus as JobStatus
 from sluice._api import _job_path, _nodes, _server_error
@@ -229,8 +229,6 @@ class Client:
         checkpoint: bool = False,
     ) -> Path:
         """Copies a file or folder of a running or ended job, as `sluice job cp` does. Returns its place."""
-        from sluice import files  # That module imports this one.
-
         return files.fetch(self, job, path, destination, node=node, checkpoint=checkpoint)
 
     def upload_data(

@@ -18,10 +18,9 @@ import time
 import warnings
 from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import IO
+from typing import IO, Any, Protocol
 
-from sluice._api import Error, _job_path, _server_error
-from sluice.client import Client
+from sluice._api import Error, JobStatus, _job_path, _server_error
 
 _EXTENT = struct.Struct(">qq")
 _FORBIDDEN_ON_WINDOWS = re.compile(
@@ -29,8 +28,20 @@ _FORBIDDEN_ON_WINDOWS = re.compile(
 )
 
 
+class _Client(Protocol):
+    """What a copy needs of sluice.Client."""
+
+    def status(self, job: str) -> JobStatus: ...
+    def get(self, path: str, **query: object) -> dict[str, Any]: ...
+    def _array(self, job: str, status: JobStatus) -> list[JobStatus]: ...
+    def _pause_or_raise(self, error: Error, since: float) -> None: ...
+    def _open(
+        self, path: str, query: Mapping[str, object]
+    ) -> contextlib.AbstractContextManager[Iterable[bytes]]: ...
+
+
 def fetch(
-    client: Client,
+    client: _Client,
     job: str,
     path: str = "",
     destination: str | os.PathLike[str] = ".",
@@ -57,7 +68,7 @@ def fetch(
     return Path(destination)
 
 
-def _use_legacy(client: Client, behaviour: str) -> bool:
+def _use_legacy(client: _Client, behaviour: str) -> bool:
     """Reports whether the cluster keeps an earlier release's behaviour, and warns if it does."""
     kept = client.get("legacy", use=behaviour)["kept"]
     for entry in kept:
@@ -66,7 +77,7 @@ def _use_legacy(client: Client, behaviour: str) -> bool:
 
 
 def _fetch_job(
-    client: Client,
+    client: _Client,
     job: str,
     path: str,
     destination: str | os.PathLike[str],
@@ -118,7 +129,7 @@ def _name_of(path: str) -> str:
     return "." if name in ("", "..") else name
 
 
-def _download(client: Client, job: str, query: dict[str, object], archive: IO[bytes]) -> None:
+def _download(client: _Client, job: str, query: dict[str, object], archive: IO[bytes]) -> None:
     began = time.monotonic()
     while True:
         try:
