@@ -9,9 +9,9 @@ import { Button } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { api } from '../api/client';
 import type { KindSchema } from '../api/types';
-import type { YamlEditorProps } from '../parts/YamlEditor';
 import { completionsAt, diagnosticsOf, meaningAt } from './assist';
 import { look } from './look';
+import type { YamlEditorProps } from './props';
 
 const lock = new Compartment();
 

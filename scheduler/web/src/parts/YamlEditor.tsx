@@ -1,9 +1,6 @@
 import { Textarea } from '@mantine/core';
-import type { Previewed } from '../api/edit';
+import type { YamlEditorProps } from '../editor/props';
 import { NotLoaded, onDemand } from './onDemand';
-
-/** `preview` is the server's answer about `value`; the editor marks its faults. */
-export interface YamlEditorProps { label: string; value: string; onChange: (text: string) => void; disabled?: boolean; preview: Previewed }
 
 function PlainEditor({ label, value, onChange, disabled }: YamlEditorProps) {
   return (
