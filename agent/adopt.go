@@ -30,13 +30,14 @@ func (a *Agent) adopt() error {
 	for _, e := range ended {
 		if m, err := part.DecodeMeta(e.Meta); err == nil {
 			end := &part.End{Ended: e, Run: m.Run, Stored: m}
-			a.occupancy.QuarantineStuck(end)
+			a.occupancy.BeginCleanup(end)
 			a.tuning.Reset(end)
 			end.Wrote = m.Watch.Changed()
 			a.supervision.BlameFaultyDevice(end)
 			event.Ended = append(event.Ended, reconcile.RunEnd{Run: m.Run, Exit: a.exitOf(m.Run.ID, end.Ended)})
 		}
 	}
+	event.Cleaning = a.occupancy.Resume()
 	a.Apply(event)
 	for _, e := range ended {
 		a.release(e)

@@ -86,7 +86,11 @@ type Config struct {
 	// PayoutKey is the public key that signs whom miners pay. Empty: that of the first plan
 	// that names one; NoPayoutKey: nobody has to sign.
 	PayoutKey string
-	// VacateLimit is how long a start waits for the device's memory; default 10 s.
+	// IgnorePrograms names programs that keep no work off a GPU.
+	IgnorePrograms []string
+	// CleanupTimeout is how long work waits for held memory, a slow exit or a busy driver until it goes elsewhere.
+	CleanupTimeout time.Duration
+	// VacateLimit is how long a start that has begun waits for its devices; default 10 s.
 	VacateLimit time.Duration
 	// YieldLinger is how long a GPU stays free after the last foreign process.
 	YieldLinger time.Duration
@@ -121,6 +125,7 @@ func (c *Config) defaults() error {
 	c.PollMiners = part.PositiveOr(c.PollMiners, 5*time.Second)
 	c.LookEvery = part.PositiveOr(c.LookEvery, time.Minute)
 	c.VacateLimit = part.PositiveOr(c.VacateLimit, 10*time.Second)
+	c.CleanupTimeout = part.PositiveOr(c.CleanupTimeout, occupancy.DefaultCleanupTimeout)
 	c.YieldLinger = part.PositiveOr(c.YieldLinger, occupancy.DefaultYieldLinger)
 	c.ReturnAfter = part.PositiveOr(c.ReturnAfter, 10*time.Minute)
 	c.CheckPayouts = part.PositiveOr(c.CheckPayouts, 15*time.Second)

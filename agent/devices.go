@@ -86,7 +86,7 @@ func (a *Agent) gpuDivision() device.Division {
 // takeSamples acts on one round of measurements, then has the leader told of it.
 // Devices are judged by what was measured just now; only what the leader is told is
 // filled up with figures of a moment ago.
-func (a *Agent) takeSamples(fresh []workload.Sample, tenants []part.Processes, silent []bool) {
+func (a *Agent) takeSamples(fresh []workload.Sample, tenants []part.Occupancy, silent []bool) {
 	a.occupancy.EnforceShareMemory(fresh, tenants)
 	a.miners.AddEnergy(fresh)
 	a.progress.Usage.AddGPUSamples(fresh, a.controller.State.Runs, a.config.Boottime())
@@ -94,7 +94,7 @@ func (a *Agent) takeSamples(fresh []workload.Sample, tenants []part.Processes, s
 	a.payouts.CheckPayees(fresh)
 	a.miners.ApplyRestOrders()
 
-	a.occupancy.FindForeign(tenants) // The supervisor resets no device that somebody uses.
+	a.occupancy.Observe(tenants) // The supervisor resets no device that somebody uses.
 	a.occupancy.UpdateOthers()
 	a.Apply(reconcile.Measured{Defied: a.inventory.DefiantDraw(), Machines: miners.Machines(a.node.Devices)})
 	samples := a.telemetry.AddNodeWatts(a.supervision.Supervise(fresh, silent))

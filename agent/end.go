@@ -21,11 +21,12 @@ func (a *Agent) endSteps() []endStep {
 		{job, a.files.ExamineEnd}, // The first of these three that finds a cause keeps it.
 		{job, a.maintenance.DiagnoseCrash},
 		{job, a.supervision.BlameFaultyDevice},
+		{all, a.occupancy.ReadGPUs},
 		{all, a.workers.Remove},
 		{all, a.miners.Forget},
 		{miner, a.payouts.Forget},
 		{miner, a.tuning.Reset},
-		{all, a.occupancy.QuarantineStuck}, // The leader must know it before it gives the devices new work.
+		{all, a.occupancy.BeginCleanup}, // The reconciler must know it before it starts the next work.
 		{all, a.reportEnd},
 	}
 }

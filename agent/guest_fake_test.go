@@ -141,7 +141,7 @@ func (g *fakeGuest) step() {
 	})
 	if listed := strings.Join(pids, ","); listed != g.listed {
 		g.listed = listed
-		g.nvml.Set(nil, nvmlfake.New("GPU-a", 0).With("memory_used", "0", "pids", listed), nvmlfake.New("GPU-b", 1).With("memory_used", "0"))
+		g.nvml.Set(nil, nvmlfake.New("GPU-a", 0).With("pids", listed), nvmlfake.New("GPU-b", 1))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/health"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
@@ -67,7 +68,10 @@ func (p *patient) Sample(_ context.Context, uuid string) (workload.Sample, error
 	}
 	var err error
 	p.with(func() {
-		if p.asked++; p.faint && p.asked%2 == 0 {
+		if uuid == "GPU-a" {
+			p.asked++
+		}
+		if p.faint && uuid == "GPU-a" && p.asked%2 == 0 {
 			err = workload.Errorf(workload.Unavailable, "the driver does not answer")
 		}
 		if used, ok := p.memory[uuid]; ok {
@@ -86,10 +90,13 @@ func (p *patient) SetUse(uuid string, a device.Activity) {
 	p.with(func() { p.busy[uuid] = a.Use })
 }
 
-func (p *patient) Processes(_ context.Context, uuid string) ([]int, error) {
+func (p *patient) Processes(_ context.Context, uuid string) (list []vacancy.Process, _ error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.pids[uuid], nil
+	for _, pid := range p.pids[uuid] {
+		list = append(list, vacancy.Process{PID: pid, Name: device.ProcessName(pid), Compute: true})
+	}
+	return list, nil
 }
 
 func (p *patient) Reset(_ context.Context, uuid string) error {

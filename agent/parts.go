@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/sluice-project/sluice/agent/device/supervise"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/agent/parts/access"
 	"github.com/sluice-project/sluice/agent/parts/files"
 	"github.com/sluice-project/sluice/agent/parts/inventory"
@@ -49,7 +50,8 @@ func (a *Agent) newParts(secretsKey wire.SecretsKey) {
 	a.telemetry = telemetry.New(a.node, telemetry.Config{ReportEvery: c.ReportEvery, NodePower: c.NodePower, Work: &a.record.Work})
 	a.supervision = supervision.New(a.node, supervision.Config{Supervisor: a.supervisor, Memory: &a.record.DeviceMemory})
 	a.maintenance = maintenance.New(a.node, maintenance.Config{Commands: c.Maintenance, SelfPath: c.SelfPath, Progress: &a.record.Service})
-	a.occupancy = occupancy.New(a.node, occupancy.Config{Guest: c.Guest, VacateLimit: c.VacateLimit, YieldLinger: c.YieldLinger, Stuck: a.record.Stuck})
+	a.occupancy = occupancy.New(a.node, occupancy.Config{Guest: c.Guest, Rule: vacancy.Rule{Ignored: c.IgnorePrograms},
+		CleanupTimeout: c.CleanupTimeout, VacateLimit: c.VacateLimit, YieldLinger: c.YieldLinger, Stuck: a.record.Stuck})
 	a.workers = workers.New(a.node, workers.Config{SelfPath: c.SelfPath, StartPath: c.StartPath, Interface: c.Interface, SecretsKey: secretsKey})
 	a.miners = miners.New(a.node, miners.Config{PollMiners: c.PollMiners, LookEvery: c.LookEvery, ReturnAfter: c.ReturnAfter})
 	a.payouts = payouts.New(a.node, payouts.Config{CheckPayouts: c.CheckPayouts, Stored: &a.record.Stored})

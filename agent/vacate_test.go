@@ -4,14 +4,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
 	"github.com/sluice-project/sluice/agent/parts/part"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -39,8 +40,60 @@ func TestC5SuccessorWaitsForFreeMemory(t *testing.T) {
 	l.await("started", "n1/0", 5)
 }
 
-// Memory that nobody gives back takes a reset: the start fails, the device is
-// quarantined, and its neighbour is not concerned. A driver that does
+// The wait outlasts the limit of a start, and costs neither a failure nor a reset.
+func TestASlowCleanupOnlyDelaysTheNextJob(t *testing.T) {
+	t.Parallel()
+	l, p, c := ward(t)
+	c.VacateLimit, c.CleanupTimeout = time.Nanosecond, time.Hour
+	run(t, c)
+	l.connected(1)
+	l.send(private, nil, jobOf(1, 5, "exec sleep 600", 0)...)
+	l.await("started", "n1/0", 5)
+	p.with(func() { p.memory["GPU-a"] = 9 << 30 })
+	l.send(private, nil, jobOf(2, 6, "exec sleep 600", 0)...)
+	l.await("stopped", "n1/0", 5)
+	l.send(private, nil, append(jobOf(2, 6, "exec sleep 600", 0), minerOf(1, 7))...)
+	l.await("started", "n1/1", 7)
+	for _, kind := range []string{"started", "start_failed"} {
+		if got, told := l.told(kind, "n1/0", 6); told {
+			t.Fatalf("got %+v, want the job to wait", got)
+		}
+	}
+	p.with(func() { p.memory["GPU-a"] = 0 })
+	l.await("started", "n1/0", 6)
+	p.with(func() { expect.Equal(t, "resets", p.resets, nil) })
+}
+
+func TestEveryRecordedCardMinesAndTakesAJob(t *testing.T) {
+	t.Parallel()
+	n := newRentedNode(t)
+	var cards []nvmlfake.GPU
+	for name, card := range nvmlfake.Recorded {
+		cards = append(cards, card.GPU("GPU-"+name, len(cards), func(name string) int { return startNamed(t, name) }))
+	}
+	n.script.Set(nil, cards...)
+	a := run(t, n.config)
+	n.connected(1)
+	var miners, jobs []workload.Assignment
+	for slot, d := range a.node.GPUs() {
+		if !d.Partitioned {
+			miners = append(miners, minerOf(slot, 5))
+			jobs = append(jobs, jobOf(workload.JobID(slot+1), 6, "exec sleep 600", slot)...)
+		}
+	}
+	expect.Equal(t, "devices", len(jobs), len(cards))
+	for _, orders := range [][]workload.Assignment{miners, jobs} {
+		n.send(private, nil, orders...)
+		for _, order := range orders {
+			n.await("started", order.Device, order.Epoch)
+			n.is(string(order.Device), workload.Healthy, "")
+		}
+	}
+	expect.Equal(t, "GPUs that others use", len(a.occupancy.UsedByOthers()), 0)
+}
+
+// Memory that nobody gives back takes a reset at last,
+// and its neighbour is not concerned. A driver that does
 // not always answer has not said that the memory is free.
 func TestC5MemoryThatIsNotGivenBackQuarantinesItsDevice(t *testing.T) {
 	t.Parallel()
@@ -51,19 +104,12 @@ func TestC5MemoryThatIsNotGivenBackQuarantinesItsDevice(t *testing.T) {
 func memoryHeld(t *testing.T, faint bool) {
 	l, p, c := ward(t)
 	p.memory["GPU-a"], p.faint = 9<<30, faint
-	c.VacateLimit = 500 * time.Millisecond
+	c.CleanupTimeout = 200 * time.Millisecond
 	run(t, c)
 	l.connected(1)
-	l.send(private, nil, minerOf(0, 5))
-	r := l.await("start_failed", "n1/0", 5)
-	if !strings.Contains(r.Note, "9216 MiB of its memory are not given back") {
-		t.Errorf("note %q", r.Note)
-	}
-	wait.Until(t, "it is on the ladder", func() bool {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		return l.devices["n1/0"] != nil && l.devices["n1/0"].Code == "memory-held"
-	})
+	l.is("n1/0", workload.InQuarantine, "memory-held")
+	p.with(func() { p.memory["GPU-a"] = 0 })
+	l.is("n1/0", workload.Healthy, "")
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if d := l.devices["n1/1"]; d != nil && d.Health != string(workload.Healthy) {
@@ -71,11 +117,12 @@ func memoryHeld(t *testing.T, faint bool) {
 	}
 }
 
-// A process that cannot be killed quarantines its own device, for as long
+// A process that cannot be killed keeps work off its own device, for as long
 // as it is there, also for the next agent.
-func TestC6UnkillableProcessQuarantinesItsDeviceAlone(t *testing.T) {
+func TestC6UnkillableProcessHoldsItsDeviceAlone(t *testing.T) {
 	t.Parallel()
 	l, p, c := ward(t)
+	c.CleanupTimeout = time.Nanosecond
 	stuck := exec.Command("sleep", "300")
 	if err := stuck.Start(); err != nil {
 		t.Fatal(err)
@@ -89,9 +136,9 @@ func TestC6UnkillableProcessQuarantinesItsDeviceAlone(t *testing.T) {
 		a := run(t, c)
 		l.connected(1)
 		a.Call(t.Context(), func() {
-			a.occupancy.QuarantineStuck(&part.End{Run: reconcile.Run{Devices: []workload.DeviceID{"n1/0"}}, Ended: runner.Ended{Exit: shim.Exit{Stuck: []shim.Process{left}}}})
+			a.occupancy.BeginCleanup(&part.End{Run: reconcile.Run{Devices: []workload.DeviceID{"n1/0"}}, Ended: runner.Ended{Exit: shim.Exit{Stuck: []shim.Process{left}}}})
 		})
-		l.is("n1/0", workload.InQuarantine, "unkillable")
+		l.is("n1/0", workload.Failing, "unkillable")
 	})
 	run(t, c)
 	l.connected(2)
@@ -107,7 +154,7 @@ func TestC6UnkillableProcessQuarantinesItsDeviceAlone(t *testing.T) {
 	})
 	stuck.Process.Kill()
 	stuck.Wait()
-	l.is("n1/0", workload.OnProbation, "unkillable")
+	l.is("n1/0", workload.Healthy, "")
 }
 
 // What ends as soon as it has started leaves its device parked for the driver, whichever of

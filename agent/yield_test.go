@@ -47,7 +47,7 @@ func newRentedNode(t *testing.T) *rentedNode {
 
 // list names the processes on the first GPU.
 func (n *rentedNode) list(pids string) {
-	n.script.Set(nil, nvmlfake.New("GPU-a", 0).With("memory_used", "0", "pids", pids), nvmlfake.New("GPU-b", 1).With("memory_used", "0"))
+	n.script.Set(nil, nvmlfake.New("GPU-a", 0).With("pids", pids), nvmlfake.New("GPU-b", 1))
 }
 
 // mine starts a miner with a power cap on the first GPU and a job on the second, and returns their pids.
@@ -76,7 +76,7 @@ func startNamed(t *testing.T, name string) int {
 	expect.NoError(t, err)
 	expect.NoError(t, cmd.Start())
 	t.Cleanup(func() { cmd.Wait() })
-	wait.Until(t, "it has its name", func() bool { return occupancy.ProcessName(cmd.Process.Pid) == name[:min(len(name), 15)] })
+	wait.Until(t, "it has its name", func() bool { return device.ProcessName(cmd.Process.Pid) == name[:min(len(name), 15)] })
 	return cmd.Process.Pid
 }
 

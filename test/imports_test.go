@@ -108,6 +108,7 @@ var forbidden = []struct {
 		"the record of a node's work is a function of its samples, so that tests run it in virtual time"},
 	{"agent/device/netminer/parse", nil, []string{module + "agent/device/netminer/control", module + "agent/device/netminer/fleet", "context", "os", "net"},
 		"a miner's report is a function of its replies"},
+	{"agent/device/vacancy", nil, append(impureBut(), module+"agent"), "whether a GPU is free is a function of its figures"},
 	{"agent/device/health", nil, []string{module + "agent", module + "proto", "math/rand", "os", "net", "sync"},
 		"what a fault means and what is done about it are tables and a function"},
 	{"scheduler", []string{"scheduler/store/raftlog"}, []string{"github.com/hashicorp/raft"},

@@ -3,6 +3,7 @@ package device
 import (
 	"context"
 
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -107,8 +108,8 @@ type UseSetter interface {
 
 // Tenants is a driver that can tell which processes use a device.
 type Tenants interface {
-	// Processes lists process ids of the host.
-	Processes(ctx context.Context, uuid string) ([]int, error)
+	// Processes lists them all, idle ones too, by the host's ids.
+	Processes(ctx context.Context, uuid string) ([]vacancy.Process, error)
 }
 
 // Trait is one further fact about a device, for people: "pci", "nvlink", ...

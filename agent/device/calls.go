@@ -2,10 +2,13 @@ package device
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/sluice-project/sluice/workload"
 )
+
+var errPending = errors.New("still has not answered an earlier call")
 
 // pendingCall is a call into a driver that has not returned.
 type pendingCall struct {
@@ -52,7 +55,7 @@ func bounded[T any](ctx context.Context, s *Set, key string, call func(context.C
 func within[T any](ctx context.Context, s *Set, limit time.Duration, key string, call func(context.Context) (T, error)) (T, error) {
 	var zero T
 	if !s.acquire(ctx, key, limit) {
-		return zero, workload.Errorf(workload.Unavailable, "%s still has not answered an earlier call", key)
+		return zero, workload.Errorf(workload.Unavailable, "%s %w", key, errPending)
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	type result struct {

@@ -10,10 +10,19 @@ import (
 // ExitNoLibrary is the exit code of a test program on a node that lacks the library for computing.
 const ExitNoLibrary = 77
 
-// ComputeTester is a driver with a small program that computes on a device. The program is started like a
+// Test names a driver's test program.
+type Test string
+
+// One program computes on its device. The other opens every device that it can count, as a collective library does.
+const (
+	TestCompute Test = "--compute"
+	TestListing Test = "--list"
+)
+
+// ComputeTester is a driver with small programs that try a device. Each is started like a
 // job with that one device. It prints one line, and exits with 0 if the result is right.
 type ComputeTester interface {
-	TestProgram() (argv, env []string)
+	TestProgram(Test) (argv, env []string)
 }
 
 // Recorder is a driver that can write down what its hardware answers, so that a test can replay it.
@@ -23,11 +32,11 @@ type Recorder interface {
 }
 
 // TestProgram returns that of a device's driver. argv is nil if the driver has none.
-func (s *Set) TestProgram(id workload.DeviceID) (argv, env []string) {
+func (s *Set) TestProgram(id workload.DeviceID, test Test) (argv, env []string) {
 	dev, _ := s.Device(id)
 	for _, d := range s.drivers {
 		if t, ok := d.(ComputeTester); ok && d.Name() == dev.Driver {
-			return t.TestProgram()
+			return t.TestProgram(test)
 		}
 	}
 	return nil, nil

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/device/health"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -20,10 +21,11 @@ const discoverLimits = 5
 
 // Set is all hardware of one node.
 type Set struct {
-	node    workload.NodeID
-	drivers []Driver
-	limit   time.Duration
-	cut     Division
+	node      workload.NodeID
+	drivers   []Driver
+	limit     time.Duration
+	cut       Division
+	tolerance time.Duration // See TolerateSilence.
 
 	mu      sync.Mutex
 	slots   map[string]int // by UUID; none is ever free again
@@ -35,8 +37,9 @@ type Set struct {
 }
 
 type entry struct {
-	device workload.Device
-	driver Driver
+	device      workload.Device
+	driver      Driver
+	silentSince time.Time // It is zero while the driver answers.
 }
 
 // NewSet joins drivers. slots is what an earlier Slots returned, so that a
@@ -106,7 +109,7 @@ func (s *Set) Discover(ctx context.Context) []DriverStatus {
 				continue // two drivers see the same hardware: the first has it
 			}
 			seen[dev.ID] = true
-			s.devices[dev.ID] = entry{dev, s.driverOf(d, dev.UUID)}
+			s.update(entry{device: dev, driver: s.driverOf(d, dev.UUID)}, dev.Code == health.CodeUnresponsive)
 		}
 	}
 	for id, e := range s.devices {
@@ -114,12 +117,14 @@ func (s *Set) Discover(ctx context.Context) []DriverStatus {
 			continue
 		}
 		e.device.Health, e.device.Code, e.device.Note = workload.Failing, workload.FaultGone, "its driver no longer finds it"
+		silent := false
 		for _, st := range status {
 			if st.Driver == e.driver.Name() && st.Err != nil {
 				e.device.Code, e.device.Note = workload.FaultDriver, st.Err.Error()
+				silent = st.isSilent()
 			}
 		}
-		s.devices[id] = e
+		s.update(e, silent)
 	}
 	s.list = s.list[:0:0]
 	for _, e := range s.devices {
@@ -298,21 +303,6 @@ func (s *Set) SelfTest(ctx context.Context, id workload.DeviceID) error {
 	}
 	_, err = within(ctx, s, repairLimit, e.driver.Name()+"/"+e.device.UUID+"/repair", func(ctx context.Context) (struct{}, error) { return struct{}{}, r.SelfTest(ctx, e.device.UUID) })
 	return err
-}
-
-// Processes lists the processes on a device; false where its driver cannot
-// tell.
-func (s *Set) Processes(ctx context.Context, id workload.DeviceID) ([]int, bool) {
-	e, err := s.entry(id)
-	if err != nil {
-		return nil, false
-	}
-	t, ok := e.driver.(Tenants)
-	if !ok {
-		return nil, false
-	}
-	pids, err := bounded(ctx, s, e.driver.Name()+"/"+e.device.UUID, func(ctx context.Context) ([]int, error) { return t.Processes(ctx, e.device.UUID) })
-	return pids, err == nil
 }
 
 // Traits lists further facts for people; none where the driver has none.

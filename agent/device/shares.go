@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/health"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -214,7 +215,7 @@ func (c *card) applyPowerCap(ctx context.Context) {
 }
 
 // Processes implements Tenants with those of the whole card.
-func (c *card) Processes(ctx context.Context, _ string) ([]int, error) {
+func (c *card) Processes(ctx context.Context, _ string) ([]vacancy.Process, error) {
 	if t, ok := c.Driver.(Tenants); ok {
 		return t.Processes(ctx, c.uuid)
 	}

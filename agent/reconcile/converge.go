@@ -230,6 +230,7 @@ func (s *step) serve(a workload.Assignment, granted []workload.Assignment) {
 	}
 	switch {
 	case !s.ready(a):
+	case s.cleaning[a.Device] && (a.Mine != nil || a.Train != nil):
 	case a.Hold, a.Use.Kind == workload.Parked, a.Use.Kind == "":
 		if s.Freed[a.Device] < a.Epoch || (s.Freed[a.Device] == 0 && a.Hold) {
 			s.raise(a.Device, a.Epoch)

@@ -13,9 +13,10 @@ type Event interface{ event() }
 type (
 	// Restarted is the first event of an agent process: what it found running.
 	Restarted struct {
-		Boot  workload.BootID
-		Live  []Run
-		Ended []RunEnd // ended while no agent was there
+		Boot     workload.BootID
+		Live     []Run
+		Ended    []RunEnd                   // ended while no agent was there
+		Cleaning map[workload.DeviceID]bool // See UsedByOthers.
 	}
 	// RunEnd is one ended run with what is known of it.
 	RunEnd struct {

@@ -142,6 +142,7 @@ type State struct {
 	cut       map[workload.DeviceID]bool    // must do nothing; see CutOff
 	givenBack []workload.DeviceID           // These must do nothing either.
 	yielded   map[workload.DeviceID]yielded // These must not mine.
+	cleaning  map[workload.DeviceID]bool    // Nothing starts on these.
 	images    map[workload.AttemptID]image  // asked for
 
 	machines map[workload.DeviceID]Machine // see Measured; never edited

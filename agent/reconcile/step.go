@@ -47,6 +47,7 @@ func (s *step) take(event Event) bool {
 			s.take(one)
 		}
 	case Restarted:
+		s.cleaning = e.Cleaning
 		s.restarted(e)
 	case PlanReceived:
 		return s.obey(e)

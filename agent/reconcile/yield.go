@@ -21,6 +21,8 @@ type OtherUse struct {
 // UsedByOthers lists the GPUs that others use now. It replaces the one before.
 type UsedByOthers struct {
 	Uses map[workload.DeviceID]OtherUse
+	// Cleaning holds the GPUs that an ended process has not freed yet. Their next work waits, and so do its other nodes.
+	Cleaning map[workload.DeviceID]bool
 }
 
 func (UsedByOthers) event() {}
@@ -52,7 +54,7 @@ func (s *step) setOthers(e UsedByOthers) {
 	for d, use := range e.Uses { // As above, order does not matter.
 		next[d] = yielded{OtherUse: use}
 	}
-	s.yielded = next
+	s.yielded, s.cleaning = next, e.Cleaning
 }
 
 // yield stops the miners on the GPUs of others, whatever the plan says. A job stays, because it would lose work.

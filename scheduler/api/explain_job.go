@@ -72,8 +72,10 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 		because = fmt.Sprintf("%s %s", workload.Why(workload.CodeRetries).Sentence(currency), last.Reason.Sentence(currency))
 		m.Reasons = append(m.Reasons, reason(last.Reason, currency))
 	}
+	occupied := occupiedGPUs{view: v, caller: identity.CallerFrom(ctx)}
 	m.Targets = stakesOf(stakes)
-	m.Verdict = jobVerdict(j, because, now, wall) + expectedSentence(m.Job, now) + targetSentence(j.ID, stakes, currency)
+	m.Verdict = jobVerdict(j, because, now, wall) + occupied.sentence(&j)
+	m.Verdict += expectedSentence(m.Job, now) + targetSentence(j.ID, stakes, currency)
 	if len(m.Job.Pulls) > 0 {
 		m.Verdict += " " + m.Job.Reason.Text
 	}

@@ -64,6 +64,7 @@ func (o *operator) ListJobs(ctx context.Context, req *sluicev1.ListJobsRequest) 
 		arrays.begin(p.job, listed)
 	}
 	o.renewReasons(v, m.Jobs)
+	nameOccupants(ctx, v, m.Jobs)
 	if req.GetLimit() > 0 {
 		m.Total = chosen.total
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,11 +12,9 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-// TestC5MemoryHeldThenReleased drives the whole product over a scripted NVIDIA
-// library: a job does not start on a GPU whose memory somebody keeps, the GPU
-// leaves service for a reset that this machine cannot do, and a person's word
-// brings it back through a test and probation. Its neighbour trains meanwhile.
-func TestC5MemoryHeldThenReleased(t *testing.T) {
+// A GPU with a fault leaves service for a reset that its display blocks. One release brings it back through a test, and
+// the next ends its probation.
+func TestAFaultyGPUIsReleased(t *testing.T) {
 	t.Parallel()
 	h := newHome(t)
 	c := lone(h)
@@ -32,9 +31,7 @@ func TestC5MemoryHeldThenReleased(t *testing.T) {
 		t.Fatal(err)
 	}
 	script := nvmlfake.NewScript(t)
-	held := nvmlfake.New("GPU-a", 0).With("name", "NVIDIA V100", "memory_used", "5368709120")
-	well := nvmlfake.New("GPU-b", 1).With("name", "NVIDIA V100", "memory_used", "1048576")
-	script.Set(nil, held, well)
+	script.Set(nil, nvmlfake.New("GPU-a", 0).With("name", "NVIDIA V100"), nvmlfake.New("GPU-b", 1).With("name", "NVIDIA V100"))
 	token := c.cli().must("", "token", "node", "n01")
 	// A reset tool of its own that never helps, should this machine have a real one.
 	tools := h.path("tools")
@@ -57,10 +54,10 @@ func TestC5MemoryHeldThenReleased(t *testing.T) {
 	poll(t, 30*time.Second, "both GPUs are there", func() (bool, string) {
 		return gpu("n01/0").GetHealth() == "healthy" && gpu("n01/1").GetHealth() == "healthy", gpu("n01/0").String()
 	})
-	c.submit("kind: Job\nname: a\ngang: {gpus: 2}\nrun: {command: [sleep, '3600']}\n")
+	script.Events("GPU-a", 95, 1)
 	poll(t, 60*time.Second, "the GPU leaves service", func() (bool, string) {
 		g := gpu("n01/0")
-		return g.GetHealth() == "quarantined" && g.GetHealthCode() == "memory-held", g.String()
+		return g.GetHealth() == "quarantined" && strings.Contains(g.GetNote(), "is open in pid 1"), g.String()
 	})
 	if g := gpu("n01/1"); g.GetHealth() != "healthy" {
 		t.Errorf("its neighbour: %v", g)
@@ -70,10 +67,11 @@ func TestC5MemoryHeldThenReleased(t *testing.T) {
 	if got := gpu("n01/1").GetHealth(); a.code != 4 || got != "healthy" {
 		t.Errorf("got exit code %d and a GPU that is %s, want 4 and healthy", a.code, got)
 	}
-	script.Set(nil, held.With("memory_used", "1048576"), well)
-	poll(t, 60*time.Second, "a person's word is heeded", func() (bool, string) {
-		a := c.cli().run("", "gpu", "release", "n01/0", "--because", "reseated", "--yes")
-		g := gpu("n01/0")
-		return g.GetHealth() == "probation", a.out + a.err + g.String()
-	})
+	for _, want := range []string{"probation", "healthy"} {
+		c.cli().must("", "gpu", "release", "n01", "--because", "reseated", "--yes")
+		poll(t, 60*time.Second, "the GPU is "+want, func() (bool, string) {
+			g := gpu("n01/0")
+			return g.GetHealth() == want, g.String()
+		})
+	}
 }

@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent"
-	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/offline"
@@ -74,7 +73,7 @@ type gpuNode struct {
 func (s *gpuSite) node(t *testing.T, name, model string, cards int) *gpuNode {
 	n := &gpuNode{gpuSite: s, t: t, name: name, script: nvmlfake.NewScript(t), stop: func() {}}
 	for i := range cards {
-		n.cards = append(n.cards, nvmlfake.New(fmt.Sprintf("GPU-%s-%d", name, i), i).With("name", "NVIDIA "+model, "memory_used", "0"))
+		n.cards = append(n.cards, nvmlfake.New(fmt.Sprintf("GPU-%s-%d", name, i), i).With("name", "NVIDIA "+model, "graphics_pids", ""))
 	}
 	servers := []string{s.servers[0].grpc}
 	cred, err := enroll.Node(t.Context(), servers, s.cli().must("", "token", "node", name), name, s.h.path(name+"-identity"))

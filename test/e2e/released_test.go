@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/released"
 	"github.com/sluice-project/sluice/test/testenv"
 )
@@ -188,6 +189,40 @@ func releasedProgramGoesOn(t *testing.T, release released.Release) {
 		_, runs := h.workOf(long)
 		return !runs, fmt.Sprint(h.works())
 	})
+}
+
+// Today's agent adopts the job and the miner of the last release's, and can stop them.
+func TestReleasedWorkIsAdopted(t *testing.T) {
+	t.Parallel()
+	released.Each(t, func(t *testing.T, r released.Release) {
+		if r.Commands == state.SchemaVersion-1 {
+			adoptReleasedWork(t, r)
+		}
+	})
+}
+
+func adoptReleasedWork(t *testing.T, release released.Release) {
+	h := newHome(t)
+	c := lone(h)
+	c.policy(h.pool())
+	today := h.exe
+	h.exe = h.released(release)
+	agent := c.agent("n1", "2xRTX 3080")
+	c.ready("n1", time.Minute)
+	long := c.submit(fmt.Sprintf(longJob, 1, 1))
+	c.running(long, time.Minute)
+	job, miner := c.work(long), c.work("")
+	agent.signal(t, syscall.SIGTERM)
+	agent.exit(t, 20*time.Second)
+	h.exe = today
+	h.startOn("n1", "agent-n1", nil, c.agentArgs("n1", "2xRTX 3080")...)
+	poll(t, time.Minute, "the new agent reaches the job", func() (bool, string) {
+		a := c.cli().run("", "job", "exec", long, "--", "true")
+		return a.code == 0, a.err
+	})
+	expect.Equal(t, "job and miner live", []bool{job.lives(), miner.lives()}, []bool{true, true})
+	c.cli().must("", "gpu", "park", "n1", "--reason", "test", "--yes")
+	poll(t, time.Minute, "both end", func() (bool, string) { return !job.lives() && !miner.lives(), fmt.Sprint(h.works()) })
 }
 
 // Three released servers are replaced one by one while people submit, one goes back, and the

@@ -81,8 +81,9 @@ type machine struct {
 	// namesMode says that it reports a low mode by its name, and not by its rate.
 	namesMode bool
 	// A hot one lacks cooling, and an unheard one works on without answering its agent.
-	hot, unheard bool
-	rented       bool // Somebody else uses it.
+	hot, unheard     bool
+	rented           bool          // Somebody else uses it.
+	cleanup, cleanAt time.Duration // The driver needs this long to free a job's memory, and is done then.
 	// firmware is nil unless the machine mines without a process of Sluice's.
 	firmware *firmware
 	starts   int

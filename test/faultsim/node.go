@@ -19,6 +19,8 @@ import (
 // agent decides and says is package reconcile; how it saves and connects follows
 // package agent.
 type node struct {
+	cleans bool // Some GPU's memory is being freed, or the reconciler thinks so.
+
 	w        *world
 	id       workload.NodeID
 	site     *site
@@ -121,7 +123,7 @@ func (n *node) begin() {
 	if n.data != nil {
 		n.data.open()
 	}
-	e := reconcile.Restarted{Boot: boot, Ended: slices.Clone(n.ends)}
+	e := reconcile.Restarted{Cleaning: n.cleaning(), Boot: boot, Ended: slices.Clone(n.ends)}
 	for _, id := range sorted(n.procs) {
 		p := n.procs[id]
 		p.spawn(0) // one that was just begun gets a moment

@@ -112,6 +112,9 @@ func (p *proc) spawn(instance int) {
 	cause := p.beginFolder()
 	for _, id := range p.run.Devices {
 		m := n.machines[id.Slot()]
+		if w.now < m.cleanAt {
+			w.fail(ruleCleanup, "%s starts on %s, which is free in %s", p.run.ID, id, m.cleanAt-w.now)
+		}
 		m.proc = p
 		if m.firmware != nil {
 			p.steer(m)
@@ -210,6 +213,7 @@ func (p *proc) end(code int, cause string) {
 	n, id := p.n, p.run.ID
 	p.live = false
 	delete(n.procs, id)
+	p.leaveMemory()
 	if !p.relieved {
 		n.machines[p.run.Devices[0].Slot()].sleep()
 	}
@@ -229,6 +233,9 @@ func (p *proc) end(code int, cause string) {
 			}
 			if n.data != nil {
 				n.data.diagnose(&end)
+			}
+			if n.cleans {
+				n.reportRenters()
 			}
 			if n.step(end.Exit) {
 				n.release(id)

@@ -13,8 +13,9 @@ const (
 	renterLinger = 30 * time.Second
 )
 
-// drawRenter lets a renter have a GPU of the first node for a while.
+// drawRenter lets a renter have a GPU of the first node for a while. That node's first GPU also cleans up slowly.
 func (w *world) drawRenter() {
+	w.nodes[0].machines[0].cleanup = 5 * time.Second
 	w.after(w.between(time.Minute, w.unrest/2), func() {
 		m := pick(w, w.nodes[0].machines)
 		m.rented = true
@@ -31,10 +32,11 @@ func (n *node) reportRenters() {
 		}
 		lingers = lingers || m.device.Foreign != ""
 	}
-	if len(uses) == 0 && !lingers {
+	if len(uses) == 0 && !lingers && !n.cleans {
 		return
 	}
-	n.step(reconcile.UsedByOthers{Uses: uses})
+	n.cleans = len(n.cleaning()) > 0
+	n.step(reconcile.UsedByOthers{Uses: uses, Cleaning: n.cleaning()})
 	for _, m := range n.machines {
 		if d, by := m.device, n.control.State.Others(m.device.ID); d.Foreign != by {
 			d.Foreign = by
@@ -53,4 +55,24 @@ func (w *world) checkRenters() {
 			w.doubt(ruleYields, string(m.device.ID), judgeEvery, "mines beside a renter")
 		}
 	}
+}
+
+// leaveMemory begins the cleanup after a job.
+func (p *proc) leaveMemory() {
+	for _, id := range p.run.Devices {
+		if m := p.n.machines[id.Slot()]; p.run.Train != nil && m.cleanup > 0 {
+			m.cleanAt, p.n.cleans = p.n.w.now+m.cleanup, true
+			p.n.w.cover["slow cleanup"]++
+		}
+	}
+}
+
+func (n *node) cleaning() map[workload.DeviceID]bool {
+	ids := map[workload.DeviceID]bool{}
+	for _, m := range n.machines {
+		if n.w.now < m.cleanAt {
+			ids[m.device.ID] = true
+		}
+	}
+	return ids
 }

@@ -46,6 +46,7 @@ const (
 const (
 	ruleWallets    rule = "miners pay the policy's wallet"
 	ruleYields     rule = "a miner leaves a GPU that others use"
+	ruleCleanup    rule = "nothing starts on a GPU whose memory is still being freed"
 	ruleCordon     rule = "a lent node is closed to new work exactly while it drains"
 	ruleNotice     rule = "a site can keep its promise to the grid"
 	ruleTenants    rule = "a tenant keeps to its share"

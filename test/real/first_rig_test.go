@@ -44,10 +44,11 @@ func TestYourFirstRig(t *testing.T) {
 	r.world = newRigWorld(h, append([]*host{r.server}, r.nodes...))
 
 	r.setUp()
+	r.server.shell("root", asPhysicalHost)
 	started := time.Now()
 	r.checkPolicy()
 	r.joinNodes()
-	r.server.await("root", "sluice gpu list", "RTX 4090 .*MEASURING")
+	r.server.await("root", "sluice gpu list", "H100 .*MEASURING")
 	atStart := r.accounts()
 	r.admitMember()
 	page := openDashboard(h, "https://s1:7080", r.server.types("cat /var/lib/sluice/server/admin-token"))
@@ -83,6 +84,8 @@ func TestYourFirstRig(t *testing.T) {
 	if !strings.Contains(changed, "Tariff/main") || strings.Contains(changed, "Pool/") || strings.Contains(changed, "Cluster/") {
 		t.Errorf("got the changes\n%s\nwant one of Tariff/main alone", changed)
 	}
+	r.world.listProcess("s1/0", r.server.startNamed("ffmpeg"))
+	r.server.await("root", "sluice gpu list -o wide", `s1/0 .*\(ffmpeg\)`)
 }
 
 func (r *firstRig) joinNodes() {
@@ -113,7 +116,7 @@ func (r *firstRig) setUp() {
 	var answers, wants []string
 	for _, line := range blocks[1] {
 		if strings.HasPrefix(line, "Found ") {
-			wants = append(wants, line)
+			wants = append(wants, strings.ReplaceAll(line, "RTX 4090", strings.TrimPrefix(rigCard().Name, "GeForce ")))
 			continue
 		}
 		line = ownWords(strings.TrimSpace(line)) + " "

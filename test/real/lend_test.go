@@ -125,7 +125,7 @@ func (r *loanRig) listWork(node string, script *nvmlfake.Script) {
 		work := running(processes, gpuWork(node))
 		if pids := strings.ReplaceAll(strings.Trim(fmt.Sprint(work), "[]"), " ", ","); pids != listed {
 			listed = pids
-			script.Set(nil, nvmlfake.New("GPU-a"+node, 0).With("memory_used", "0", "pids", pids), nvmlfake.New("GPU-b"+node, 1).With("memory_used", "0"))
+			script.Set(nil, nvmlfake.New("GPU-a"+node, 0).With("pids", pids), nvmlfake.New("GPU-b"+node, 1))
 		}
 		// Work that runs before and after the look for miners has run beside them.
 		if miners := minersOn(node, processes); len(work) > 0 && len(miners) > 0 && len(running(work, gpuWork(node))) > 0 {

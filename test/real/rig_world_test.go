@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -60,6 +61,7 @@ func (c rigCoin) pays(hashes float64) float64 {
 type rigWorld struct {
 	asics   []*emulate.Model
 	drivers map[string]*nvmlfake.Script // by machine
+	gpus    map[string]nvmlfake.GPU     // by device, at rest
 	// plugs take the ASICs off the network, and pools take the coins' pools.
 	plugs    []io.Closer
 	pools    map[string]net.Listener
@@ -86,8 +88,10 @@ func newRigWorld(h *home, machines []*host) *rigWorld {
 	check(t, os.Mkdir(driverDir, 0o755))
 	_, err := nvmlfake.Build(driverDir)
 	check(t, err)
-	for _, m := range machines {
-		w.equip(m)
+	w.gpus = map[string]nvmlfake.GPU{}
+	w.equip(machines[0], rigCard())
+	for _, m := range machines[1:] {
+		w.equip(m, nvmlfake.Server)
 	}
 	w.showCards(w.cards)
 
@@ -124,13 +128,29 @@ func (w *rigWorld) openPool(h *home, coin rigCoin) {
 	go serveEach(w.pools[coin.tag], func(c net.Conn) { w.takeShares(c, coin) })
 }
 
+// rigCard returns the card of the first machine. SLUICE_RIG_CARD may name another recording.
+func rigCard() nvmlfake.Card {
+	if card, named := nvmlfake.Recorded[os.Getenv("SLUICE_RIG_CARD")]; named {
+		return card
+	}
+	return nvmlfake.Desktop
+}
+
+// startNamed starts an idle process on a machine, and returns its id there.
+func (m *host) startNamed(name string) int {
+	pid, err := strconv.Atoi(m.shell("root", "ln -sf /bin/sleep /run/"+name+"; /run/"+name+" infinity >/dev/null 2>&1 & echo $!"))
+	check(m.t, err)
+	return pid
+}
+
 // equip gives a machine its GPUs, their driver and their miner, and lets it reach the pools.
-func (w *rigWorld) equip(m *host) {
+func (w *rigWorld) equip(m *host, card nvmlfake.Card) {
 	m.t.Helper()
 	driver := nvmlfake.NewScript(m.t)
 	driver.Path = filepath.Join(driverDir, m.name)
 	w.drivers[m.name] = driver
-	for _, id := range cardsOf(m.name) {
+	for i, id := range cardsOf(m.name) {
+		w.gpus[id] = card.GPU(fmt.Sprint("GPU-", m.name, i), i, m.startNamed)
 		w.cards[id] = cardIdle
 	}
 	m.unitEnv = append(driver.Env(), "LD_LIBRARY_PATH="+driverDir)
@@ -206,16 +226,25 @@ func (w *rigWorld) loadCard(id string, moreWatts int64) {
 	w.cards[id] += moreWatts
 }
 
+// listProcess has a card's driver list a compute process.
+func (w *rigWorld) listProcess(id string, pid int) {
+	w.mu.Lock()
+	w.gpus[id] = w.gpus[id].With("pids", fmt.Sprint(pid))
+	w.mu.Unlock()
+	w.loadCard(id, 1) // A new draw renews the script.
+}
+
 func (w *rigWorld) showCards(watts map[string]int64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	for machine, driver := range w.drivers {
 		var gpus []nvmlfake.GPU
-		for i, id := range cardsOf(machine) {
+		for _, id := range cardsOf(machine) {
 			load := "0"
 			if watts[id] > cardIdle {
 				load = "100"
 			}
-			gpus = append(gpus, nvmlfake.New(fmt.Sprint("GPU-", machine, i), i).With("name", "NVIDIA GeForce RTX 4090", "memory_used", "1048576", "throttle", "0", "utilization", load,
-				"power", fmt.Sprint(watts[id]*1000), "limit_default", "450000", "limit_max", "600000"))
+			gpus = append(gpus, w.gpus[id].With("utilization", load, "power", fmt.Sprint(watts[id]*1000)))
 		}
 		driver.Set(nil, gpus...)
 	}

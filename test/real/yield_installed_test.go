@@ -92,7 +92,7 @@ func (s installedSlurm) installSluice() {
 // listProcess makes a node's NVML report a process on the first GPU, or none.
 func (s installedSlurm) listProcess(node *host, pid string) {
 	gpu := func(slot int) nvmlfake.GPU {
-		return nvmlfake.New(fmt.Sprint("GPU-", node.name, slot), slot).With("memory_used", "0")
+		return nvmlfake.New(fmt.Sprint("GPU-", node.name, slot), slot)
 	}
 	s.drivers[node.name].Set(nil, gpu(0).With("pids", pid), gpu(1))
 }

@@ -3,6 +3,7 @@
 package checkup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -24,6 +26,8 @@ type Node struct {
 	OwnAccounts bool
 	// Managed says that an agent runs here. The checks then leave the power limits to it.
 	Managed bool
+	Rule    vacancy.Rule
+	Python  string // It runs the all-reduce, unless it is empty.
 }
 
 // Status is the outcome of a check.
@@ -40,12 +44,15 @@ const (
 // The checks of a device, in their order.
 const (
 	CheckRead      = "read"
+	CheckFree      = "free"
 	CheckIsolation = "isolation"
+	CheckListing   = "nvml"
 	CheckJob       = "job"
 	CheckMiner     = "miner"
 	CheckContainer = "container"
 	CheckLimit     = "power-limit"
 	CheckRestore   = "restore"
+	CheckAllReduce = "all-reduce"
 )
 
 // Result is the outcome of one check of one device.
@@ -95,7 +102,8 @@ func (n Node) jobChecks(ctx context.Context, d workload.Device) []Result {
 }
 
 // allChecks leaves a device alone that some process uses.
-func (n Node) allChecks(ctx context.Context, d workload.Device, busy bool) []Result {
+func (n Node) allChecks(ctx context.Context, d workload.Device, free Result) []Result {
+	busy := free.Status != Passed
 	switch {
 	case d.Partitioned && busy:
 		return []Result{n.read(ctx, d)}
@@ -104,18 +112,38 @@ func (n Node) allChecks(ctx context.Context, d workload.Device, busy bool) []Res
 	case d.Health == workload.Failing:
 		return []Result{result(CheckRead, Failed, "%s", d.Note)}
 	case busy:
-		const why = "a process uses the GPU"
-		return []Result{n.read(ctx, d), n.isolation(ctx, d), result(CheckJob, Skipped, why), n.container(ctx, d), result(CheckLimit, Skipped, why)}
+		const why = "the GPU is not free"
+		return []Result{n.read(ctx, d), free, n.isolation(ctx, d), n.listing(ctx, d), result(CheckJob, Skipped, why),
+			n.container(ctx, d), result(CheckLimit, Skipped, why)}
 	}
-	if err := n.selfTest(ctx, d); err != nil {
+	if err := cmp.Or(n.Devices.Examine(ctx, []workload.DeviceID{d.ID}), n.selfTest(ctx, d)); err != nil {
 		return []Result{fromError(CheckRead, Failed, err)}
 	}
-	results := append([]Result{n.read(ctx, d)}, n.jobChecks(ctx, d)...)
+	results := append([]Result{n.read(ctx, d), free}, n.jobChecks(ctx, d)...)
 	if failed(results) {
 		return results
 	}
-	results = append(results, n.compute(ctx, d, CheckMiner, workload.ProfileStrict), n.container(ctx, d))
+	results = append(results, n.listing(ctx, d), n.compute(ctx, d, CheckMiner, workload.ProfileStrict), n.container(ctx, d))
 	return append(results, n.power(ctx, d)...)
+}
+
+// free applies the agent's rule. Work is no fault, and may be Sluice's own.
+func (n Node) free(ctx context.Context, d workload.Device) Result {
+	g, err := n.Devices.ReadOccupancy(ctx, d)
+	o := n.Rule.Check(g)
+	switch {
+	case err != nil:
+		return fromError(CheckFree, Failed, err)
+	case len(o.Working) > 0 && n.Managed:
+		return result(CheckFree, Skipped, "%s", o)
+	case len(o.Working) > 0:
+		return Result{CheckFree, Warning, o.String(), "Sluice starts nothing beside that, unless the agent's --ignore-programs names it"}
+	case o.Unowned > 0 && !g.Attributed:
+		return Result{CheckFree, Warning, o.String(), "Sluice starts nothing there meanwhile"}
+	case o.Unowned > 0:
+		return Result{CheckFree, Failed, o.String(), "check again in a minute; if it stays, reset the GPU"}
+	}
+	return result(CheckFree, Passed, "%d MiB are in use; idle programs: %d", max(g.Used, 0)>>20, len(g.Processes))
 }
 
 func failed(results []Result) bool {

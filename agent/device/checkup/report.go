@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"runtime"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -59,15 +60,23 @@ func (n Node) Run(ctx context.Context, driver device.Driver, done func(Device)) 
 		r.Recording, _ = recorder.Record(ctx) // A driver that cannot record has failed, and its status says why.
 	}
 	devices := n.Devices.Devices()
-	busy, busyCards := map[string]bool{}, map[string]bool{}
+	free, busyCards := map[workload.DeviceID]Result{}, map[string]bool{}
 	for _, d := range devices {
-		if pids, _ := n.Devices.Processes(ctx, d.ID); len(pids) > 0 {
-			busy[d.UUID], busyCards[d.Card.BusID] = true, true
-		}
+		free[d.ID] = n.free(ctx, d)
+		busyCards[d.Card.BusID] = busyCards[d.Card.BusID] || free[d.ID].Status != Passed
 	}
+	gang := slices.DeleteFunc(slices.Clone(devices), func(d workload.Device) bool {
+		return n.Python == "" || free[d.ID].Status != Passed || !d.Health.Usable() || strings.HasPrefix(d.UUID, "MIG-")
+	})
+	gang = gang[:min(len(gang), gangSize)]
 	for _, d := range devices {
-		used := busy[d.UUID] || (d.Partitioned && busyCards[d.Card.BusID])
-		checked := Device{Describe(ctx, n.Devices, d), n.allChecks(ctx, d, used)}
+		if d.Partitioned && busyCards[d.Card.BusID] {
+			free[d.ID] = Result{Status: Skipped}
+		}
+		checked := Device{Describe(ctx, n.Devices, d), n.allChecks(ctx, d, free[d.ID])}
+		if len(gang) > 0 && gang[len(gang)-1].ID == d.ID {
+			checked.Results = append(checked.Results, n.allReduce(ctx, gang))
+		}
 		done(checked) // After an interruption too: it may tell of a limit that was not restored.
 		if err := ctx.Err(); err != nil {
 			return r, err

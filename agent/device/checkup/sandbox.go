@@ -36,7 +36,7 @@ func (n Node) isolation(ctx context.Context, d workload.Device) Result {
 		return result(CheckIsolation, Skipped, noNodes)
 	}
 	argv := slices.Concat([]string{"/bin/sh", "-c", listReadable, "sh"}, access.Nodes, access.Foreign)
-	exit, output, err := n.run(ctx, d, runner.Spec{Argv: argv, Access: access})
+	exit, output, err := n.run(ctx, runner.Spec{Argv: argv, Access: access}, d)
 	if err != nil {
 		return fromError(CheckIsolation, Failed, err)
 	}
@@ -59,15 +59,26 @@ func (n Node) isolation(ctx context.Context, d workload.Device) Result {
 
 // compute runs the driver's test program under an isolation profile.
 func (n Node) compute(ctx context.Context, d workload.Device, check string, profile workload.Profile) Result {
-	access, err := n.Devices.Access(ctx, []workload.DeviceID{d.ID})
-	if err != nil {
+	argv, env := n.Devices.TestProgram(d.ID, device.TestCompute)
+	return n.program(ctx, check, runner.Spec{Argv: argv, Env: env, Profile: profile}, d)
+}
+
+// listing lists the GPUs from inside a job that has only one of them.
+func (n Node) listing(ctx context.Context, d workload.Device) Result {
+	argv, env := n.Devices.TestProgram(d.ID, device.TestListing)
+	return n.program(ctx, CheckListing, runner.Spec{Argv: argv, Env: env}, d)
+}
+
+// program runs a test program on some devices, and reads its exit code.
+func (n Node) program(ctx context.Context, check string, spec runner.Spec, devices ...workload.Device) Result {
+	var err error
+	if spec.Access, err = n.Devices.Access(ctx, idsOf(devices)); err != nil {
 		return fromError(check, Failed, err)
 	}
-	argv, env := n.Devices.TestProgram(d.ID)
-	if argv == nil || len(access.Nodes) == 0 {
+	if spec.Argv == nil || len(spec.Access.Nodes) == 0 {
 		return result(check, Skipped, noNodes)
 	}
-	exit, output, err := n.run(ctx, d, runner.Spec{Argv: argv, Env: env, Access: access, Profile: profile})
+	exit, output, err := n.run(ctx, spec, devices...)
 	output = workload.OneLine(output, 300)
 	switch {
 	case err != nil:
@@ -82,9 +93,9 @@ func (n Node) compute(ctx context.Context, d workload.Device, check string, prof
 	return result(check, Passed, "%s", output)
 }
 
-// run starts a program on a device as the agent starts a workload, and waits for its end. It uses a runner
+// run starts a program on some devices as the agent starts a workload, and waits for its end. It uses a runner
 // of its own, so that a running agent never takes the program for one of its runs.
-func (n Node) run(ctx context.Context, d workload.Device, spec runner.Spec) (exit shim.Exit, output string, err error) {
+func (n Node) run(ctx context.Context, spec runner.Spec, devices ...workload.Device) (exit shim.Exit, output string, err error) {
 	dir, err := os.MkdirTemp("", "sluice-check-")
 	if err != nil {
 		return exit, "", err
@@ -98,11 +109,15 @@ func (n Node) run(ctx context.Context, d workload.Device, spec runner.Spec) (exi
 		return exit, "", err
 	}
 	defer r.Close()
-	card, _ := workload.CardOf(d.UUID)
-	spec.ID, spec.Devices, spec.Env = "check", []workload.DeviceID{d.ID}, slices.Concat(spec.Env, cuda.Env(card))
+	var cards []string
+	for _, d := range devices {
+		card, _ := workload.CardOf(d.UUID)
+		cards = append(cards, card)
+	}
+	spec.ID, spec.Devices, spec.Env = "check", idsOf(devices), slices.Concat(spec.Env, cuda.Env(cards...))
 	spec.Deadline, spec.Signal = time.Duration(shim.Boottime())+programTimeout, unix.SIGKILL
 	if n.OwnAccounts {
-		spec.UID = workload.MinerAccounts + uint32(d.ID.Slot())%(1<<16)
+		spec.UID = workload.MinerAccounts + uint32(devices[0].ID.Slot())%(1<<16)
 	}
 	if _, err := r.Start(ctx, spec); err != nil {
 		return exit, "", err
@@ -117,4 +132,11 @@ func (n Node) run(ctx context.Context, d workload.Device, spec runner.Spec) (exi
 		defer cancel()
 		return exit, "", errors.Join(ctx.Err(), r.StopAll(stop, 0))
 	}
+}
+
+func idsOf(devices []workload.Device) (ids []workload.DeviceID) {
+	for _, d := range devices {
+		ids = append(ids, d.ID)
+	}
+	return ids
 }

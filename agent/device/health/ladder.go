@@ -34,8 +34,9 @@ type State struct {
 	Since workload.Instant `json:"since,omitempty"` // of Phase; real clock of the node
 	Boot  workload.BootID  `json:"boot,omitempty"`  // under which the fault came
 	// Next is before when nothing is tried again.
-	Next  workload.Instant `json:"next,omitempty"`
-	Tries int              `json:"tries,omitempty"` // resets that did not come about, in a row
+	Next    workload.Instant `json:"next,omitempty"`
+	Tries   int              `json:"tries,omitempty"`   // resets that did not come about, in a row
+	Blocker string           `json:"blocker,omitempty"` // It says why the last of them did not.
 	// Resets of the last day: a device that needs them often is broken.
 	Resets []workload.Instant `json:"resets,omitempty"`
 	// Cuts of the last day, for heat.
@@ -71,7 +72,7 @@ const (
 	StuckAfter = 5 * time.Minute
 )
 
-// Event is what happens to a device: Told, Healed, Released, Looked, ResetDone
+// Event is what happens to a device: Told, Healed, Freed, Released, Looked, ResetDone
 // or TestDone.
 type Event interface{ event() }
 
@@ -108,12 +109,24 @@ type TestDone struct {
 // Healed takes a warning back.
 type Healed struct{ Code string }
 
+// These faults are ones of occupancy, and say nothing of the hardware.
+const (
+	CodeMemoryHeld = "memory-held"
+	CodeUnkillable = "unkillable"
+)
+
+func isOccupancy(code string) bool { return code == CodeMemoryHeld || code == CodeUnkillable }
+
+// Freed says that no ended process holds the device any more. It ends a fault of occupancy, without a probation.
+type Freed struct{}
+
 // Released is a person's word that a device was looked after which is in service,
-// cools down, or could not be reset.
+// cools down, could not be reset, or is on probation.
 type Released struct{ CanTest bool }
 
 func (Told) event()      {}
 func (Healed) event()    {}
+func (Freed) event()     {}
 func (Released) event()  {}
 func (Looked) event()    {}
 func (ResetDone) event() {}
@@ -141,7 +154,15 @@ func Step(s State, e Event, now workload.Instant) (State, Effect) {
 			s.Warning, s.Note = "", ""
 		}
 		return s, DoNothing
+	case Freed:
+		if isOccupancy(s.Code) && s.Phase != Resetting && s.Phase != Testing {
+			s = s.recovered(now)
+		}
+		return s, DoNothing
 	case Released:
+		if s.Phase == Probation {
+			return s.recovered(now), DoNothing
+		}
 		// A reset that has failed once waits for minutes before the next, and who
 		// has seen to the device need not. Before the first one it may be in use.
 		if again := s.Phase == Draining && s.Tries > 0; s.Phase != Serviced && s.Phase != Cooling && !again {
@@ -156,6 +177,7 @@ func Step(s State, e Event, now workload.Instant) (State, Effect) {
 		if s.Phase != Resetting {
 			return s, DoNothing
 		}
+		s.Blocker = e.Text
 		switch {
 		case e.OK:
 			s.Resets = append(s.recent(now), now)
@@ -203,10 +225,11 @@ func (s State) told(e Told, now workload.Instant) State {
 		}
 		s = s.to(Cooling, now)
 	case Reset, Service:
-		if s.Phase == Serviced {
+		graver := isOccupancy(s.Code) && !isOccupancy(e.Code) // Freed must not end a fault of the hardware.
+		if s.Phase == Serviced && !graver {
 			return s // worse it cannot get; the first cause is the one to read
 		}
-		fresh := s.Phase == Fit || s.Phase == Probation // a test under way decides by itself
+		fresh := graver || s.Phase == Fit || s.Phase == Probation // a test under way decides by itself
 		if fresh || e.Action == Service {
 			s.Code, s.Text, s.Boot = e.Code, e.Text, e.Boot
 		}
@@ -215,7 +238,7 @@ func (s State) told(e Told, now workload.Instant) State {
 			s = s.to(Serviced, now)
 		case fresh:
 			s = s.to(Draining, now)
-			s.Tries, s.Next = 0, 0
+			s.Tries, s.Next, s.Blocker = 0, 0, ""
 		}
 	}
 	return s
@@ -261,10 +284,15 @@ func (s State) looked(e Looked, now workload.Instant) (State, Effect) {
 	case (s.Phase == Resetting || s.Phase == Testing) && now.Sub(s.Since) >= StuckAfter:
 		return s.service(now, fmt.Sprintf("%s took more than %s", s.Phase, StuckAfter)), DoNothing
 	case s.Phase == Probation && now.Sub(s.Since) >= ProbationFor:
-		fit := State{Resets: s.recent(now), Cuts: within(s.Cuts, now), Retries: s.Retries, Warning: s.Warning, Warned: s.Warned, Note: s.Note}
-		return fit.to(Fit, now), DoNothing
+		return s.recovered(now), DoNothing
 	}
 	return s, DoNothing
+}
+
+// recovered returns a fit device that remembers its last day.
+func (s State) recovered(now workload.Instant) State {
+	fit := State{Resets: s.recent(now), Cuts: within(s.Cuts, now), Retries: s.Retries, Warning: s.Warning, Warned: s.Warned, Note: s.Note}
+	return fit.to(Fit, now)
 }
 
 // Cools reports whether the device is stopped for heat.
@@ -309,6 +337,9 @@ func within(list []workload.Instant, now workload.Instant) []workload.Instant {
 func (s State) Verdict(driver workload.Health, driverCode, driverNote string) (workload.Health, string, string) {
 	switch s.Phase {
 	case Draining:
+		if s.Blocker != "" {
+			return workload.InQuarantine, s.Code, s.Text + "; its reset is blocked: " + s.Blocker
+		}
 		return workload.InQuarantine, s.Code, s.Text + "; it is reset once nothing uses it"
 	case Resetting, Testing:
 		return workload.InQuarantine, s.Code, s.Text + "; " + string(s.Phase)
@@ -343,5 +374,5 @@ func (s State) Same(t State) bool {
 		return false
 	}
 	return s.Phase == t.Phase && s.Code == t.Code && s.Text == t.Text && s.Since == t.Since && s.Boot == t.Boot && s.Next == t.Next &&
-		s.Tries == t.Tries && s.Retries == t.Retries && s.Warning == t.Warning && s.Warned == t.Warned && s.Note == t.Note
+		s.Tries == t.Tries && s.Blocker == t.Blocker && s.Retries == t.Retries && s.Warning == t.Warning && s.Warned == t.Warned && s.Note == t.Note
 }

@@ -16,12 +16,9 @@ var (
 	_ device.Recorder      = (*Driver)(nil)
 )
 
-// computeFlag makes the helper run the test program instead of answering requests.
-const computeFlag = "--compute"
-
 // TestProgram implements device.ComputeTester.
-func (d *Driver) TestProgram() (argv, env []string) {
-	return append(slices.Clone(d.config.Helper), computeFlag), d.config.Env
+func (d *Driver) TestProgram(test device.Test) (argv, env []string) {
+	return append(slices.Clone(d.config.Helper), string(test)), d.config.Env
 }
 
 // recording is all that the driver learns of a machine when it looks once.

@@ -61,13 +61,13 @@ func TestFirstContact(t *testing.T) {
 	}
 	for _, d := range report.Devices {
 		want := map[string]string{
-			"GPU-a":         "read:ok " + isolation + " job:ok miner:ok container:warning power-limit:ok restore:ok",
-			"GPU-busy":      "read:ok " + isolation + " job:skipped container:warning power-limit:skipped",
-			"GPU-no-fabric": "read:ok " + isolation + " job:failed",
+			"GPU-a":         "read:ok free:ok " + isolation + " job:ok nvml:ok miner:ok container:warning power-limit:ok restore:ok",
+			"GPU-busy":      "read:ok free:warning " + isolation + " nvml:ok job:skipped container:warning power-limit:skipped",
+			"GPU-no-fabric": "read:ok free:ok " + isolation + " job:failed",
 			"GPU-cut":       "read:ok power-limit:ok restore:ok",
 		}[d.UUID]
 		if strings.HasPrefix(d.UUID, "MIG-") {
-			want = "read:ok " + isolation + " job:ok miner:ok container:warning power-limit:skipped"
+			want = "read:ok free:ok " + isolation + " job:ok nvml:ok miner:ok container:warning power-limit:skipped"
 		}
 		var got []string
 		for _, r := range d.Results {

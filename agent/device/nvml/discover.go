@@ -3,7 +3,6 @@ package nvml
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -138,6 +137,9 @@ func (d *Driver) identify(ctx context.Context, n int) (found []facts, unnamed in
 		case err == nil && lapsed(r.Ret):
 			return nil, 0, openState(r.Ret, accessOK)
 		case err == nil || errors.Is(err, errHung):
+			if err != nil {
+				d.suspectIndex(i)
+			}
 			unnamed++ // lost or hanging: its neighbours are asked all the same
 		default:
 			return nil, 0, err
@@ -202,8 +204,8 @@ func (d *Driver) doubtful(g gpu) workload.Device {
 }
 
 func (s *suspect) words() (code, note string) {
-	if s.times > 1 {
-		return health.CodeHung, fmt.Sprintf("its driver hangs: %d calls did not return", s.times)
+	if s.hung {
+		return health.CodeHung, "its driver hangs: no call has returned since " + s.since.UTC().Format(time.RFC3339)
 	}
 	return health.CodeUnresponsive, "a call to its driver did not return"
 }
@@ -220,12 +222,27 @@ func (d *Driver) suspected(uuid, what string) error {
 			s.wait = min(2*s.wait, 10*d.config.RetryAfter)
 			g.suspect = &s
 		}
-		g.suspect.times++
+		g.suspect.hung = now.Sub(g.suspect.since) >= d.config.HungAfter
 		g.suspect.next = now.Add(g.suspect.wait)
 		code, note = g.suspect.words()
 	})
 	d.grave(uuid, judgement{code: code, note: note})
 	return workload.Errorf(workload.Unavailable, "nvml: %s %s did not return", what, uuid)
+}
+
+// suspectIndex marks the known devices at an index whose name did not come in time. A busy driver has lost none of them.
+func (d *Driver) suspectIndex(index int) {
+	var uuids []string
+	d.mu.Lock()
+	for uuid, g := range d.gpus { // Each is marked by itself, so order does not matter.
+		if g.facts.Index == index {
+			uuids = append(uuids, uuid)
+		}
+	}
+	d.mu.Unlock()
+	for _, uuid := range uuids {
+		_ = d.suspected(uuid, "the name of") // Discover reports it.
+	}
 }
 
 // probe asks a suspect again, once its time has come, through a helper of its

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
 	"github.com/sluice-project/sluice/agent/device/health"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -101,14 +102,15 @@ func TestEveryKindOfProcessCountsOnce(t *testing.T) {
 		tenants []int
 		held    map[int]int64
 	}{
-		{cardA.With("pids", "7:100", "graphics_pids", "7:100", "mps_pids", "8:50"), []int{7, 8}, map[int]int64{7: 100, 8: 50}},
-		{cardA.With("graphics_pids", fmt.Sprint("9:", gib)), []int{9}, map[int]int64{9: gib}},
+		{cardA.With("pids", "7:100", "graphics_pids", "7:100", "mps_pids", "8:50"), []int{8}, map[int]int64{7: 100, 8: 50}},
+		{cardA.With("graphics_pids", fmt.Sprint("9:", gib), "loads", "9:80"), []int{9}, map[int]int64{9: gib}},
 		{cardA.With("graphics_pids", "9:4000000"), nil, map[int]int64{9: 4_000_000}}, // This is a display server.
 		{cardA.With("pids", "7:100", "ret.nvmlDeviceGetGraphicsRunningProcesses_v3", "3"), []int{7}, map[int]int64{7: 100}},
 	} {
 		r.Set(nil, c.card)
 		r.discover(t)
-		if got, err := r.d.Processes(t.Context(), "GPU-a"); err != nil || !slices.Equal(got, c.tenants) {
+		list, err := r.d.Processes(t.Context(), "GPU-a")
+		if got := vacancy.PIDs(vacancy.Rule{}.Check(vacancy.GPU{Processes: list}).Working); err != nil || !slices.Equal(got, c.tenants) {
 			t.Errorf("got the tenants %v, %v; want %v", got, err, c.tenants)
 		}
 		if got, err := r.d.Held(t.Context(), "GPU-a"); err != nil || !maps.Equal(got, c.held) {

@@ -12,6 +12,8 @@ import (
 	"syscall"
 
 	"github.com/NVIDIA/go-nvml/pkg/nvml"
+
+	"github.com/sluice-project/sluice/agent/device"
 )
 
 // Built reports whether this program can speak to NVIDIA GPUs.
@@ -36,14 +38,17 @@ type helper struct {
 // Helper answers requests on two pipes until in ends. It is the program's
 // hidden verb "nvml-helper"; args may hold the path of the library.
 func Helper(args []string, in io.Reader, out io.Writer) error {
-	if slices.Contains(args, computeFlag) {
+	if slices.Contains(args, string(device.TestCompute)) {
 		os.Exit(runTestProgram(out))
 	}
 	var options []nvml.LibraryOption
-	if len(args) > 0 && args[0] != "" {
+	if len(args) > 0 && args[0] != "" && args[0] != string(device.TestListing) {
 		options = append(options, nvml.WithLibraryPath(args[0]))
 	}
 	h := &helper{lib: nvml.New(options...), node: "/dev/nvidiactl"}
+	if slices.Contains(args, string(device.TestListing)) {
+		os.Exit(listGPUs(h.lib, out))
+	}
 	requests := bufio.NewReader(in)
 	for {
 		var q request

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/NVIDIA/go-nvml/pkg/nvml"
+
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/nvml/compute"
 )
@@ -23,4 +25,28 @@ func runTestProgram(out io.Writer) int {
 		return device.ExitNoLibrary
 	}
 	return 1
+}
+
+// listGPUs asks for the handle of each GPU that NVML counts. NCCL does so too, and gives up at one refusal.
+func listGPUs(lib nvml.Interface, out io.Writer) (exitCode int) {
+	count, ret := 0, lib.Init()
+	if ret == nvml.SUCCESS {
+		count, ret = lib.DeviceGetCount()
+	}
+	if ret == nvml.ERROR_LIBRARY_NOT_FOUND {
+		fmt.Fprintln(out, "a job does not find NVML's library, which NCCL needs")
+		return device.ExitNoLibrary
+	}
+	if ret != nvml.SUCCESS || count == 0 {
+		fmt.Fprintf(out, "NVML shows a job no GPU (code %d)\n", ret)
+		return 1
+	}
+	for i := range count {
+		if _, ret := lib.DeviceGetHandleByIndex(i); ret != nvml.SUCCESS {
+			fmt.Fprintf(out, "NVML counts %d GPUs in a job, and refuses GPU %d (code %d), so NCCL would not start\n", count, i, ret)
+			return 1
+		}
+	}
+	fmt.Fprintf(out, "a job can open all GPUs that NVML counts there: %d\n", count)
+	return 0
 }

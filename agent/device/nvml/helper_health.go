@@ -3,45 +3,8 @@
 package nvml
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/NVIDIA/go-nvml/pkg/nvml"
 )
-
-// readProcesses merges the driver's three lists of processes. A process may be on several, and each gives
-// all of its memory.
-func (h *helper) readProcesses(dev nvml.Device, r *reading) {
-	compute, ret := dev.GetComputeRunningProcesses()
-	if ret != nvml.SUCCESS {
-		r.Worst = worse(r.Worst, int(ret))
-		return
-	}
-	// Many devices lack the other two lists, and then return none.
-	var graphics []nvml.ProcessInfo
-	if h.hasAnyVersion("nvmlDeviceGetGraphicsRunningProcesses") {
-		graphics, _ = dev.GetGraphicsRunningProcesses()
-	}
-	if h.hasAnyVersion("nvmlDeviceGetMPSComputeRunningProcesses") {
-		clients, _ := dev.GetMPSComputeRunningProcesses()
-		compute = append(compute, clients...)
-	}
-	computes := map[int]bool{}
-	r.Listed, r.Held = true, map[int]int64{}
-	for i, p := range slices.Concat(compute, graphics) {
-		pid := int(p.Pid)
-		computes[pid] = computes[pid] || i < len(compute)
-		if p.UsedGpuMemory != notTold {
-			r.Held[pid] = max(r.Held[pid], int64(min(p.UsedGpuMemory, 1<<50)))
-		}
-	}
-	r.Processes = slices.Sorted(maps.Keys(computes))
-	for _, pid := range r.Processes {
-		if !computes[pid] {
-			r.GraphicsOnly = append(r.GraphicsOnly, pid)
-		}
-	}
-}
 
 func (h *helper) hasAnyVersion(symbol string) bool {
 	return h.has(symbol+"_v3") || h.has(symbol+"_v2") || h.has(symbol)

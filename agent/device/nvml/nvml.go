@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -34,8 +35,10 @@ type Config struct {
 	// have to start; default 5 min.
 	WakeLimit time.Duration
 	// RetryAfter is after how long a device that hung is tried again, doubling
-	// to ten times as much; default 30 s.
+	// to ten times as much; default 2 s.
 	RetryAfter time.Duration
+	// HungAfter is how long calls must fail to return until a device needs a reset; default 6 min.
+	HungAfter time.Duration
 	// SlowAfter is how long a brake holds a clock down before the GPU is degraded, and how
 	// long the GPU then works without one to be well again; default 1 min.
 	SlowAfter time.Duration
@@ -107,7 +110,7 @@ func (g *gpu) works() bool { return g.use == workload.Mining || g.use == workloa
 type suspect struct {
 	since, next time.Time
 	wait        time.Duration
-	times       int
+	hung        bool // It has been silent for Config.HungAfter.
 }
 
 var (
@@ -134,7 +137,7 @@ func New(config Config) *Driver {
 		}
 	}
 	for d, standard := range map[*time.Duration]time.Duration{&config.Limit: 1500 * time.Millisecond, &config.OpenLimit: 10 * time.Second, &config.WakeLimit: 5 * time.Minute,
-		&config.RetryAfter: 30 * time.Second, &config.SlowAfter: time.Minute} {
+		&config.RetryAfter: 2 * time.Second, &config.HungAfter: 6 * time.Minute, &config.SlowAfter: time.Minute} {
 		if *d <= 0 {
 			*d = standard
 		}
@@ -231,11 +234,14 @@ func (d *Driver) ready(ctx context.Context) error {
 		return nil
 	}
 	r, err := d.open(ctx)
-	if errors.Is(err, errWaking) {
-		return err
-	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	switch {
+	case errors.Is(err, errWaking) && d.isPersistent():
+		return errBusy
+	case errors.Is(err, errWaking):
+		return err
+	}
 	if d.absent = err; err != nil {
 		if d.again = d.config.Now().Add(failing(err)); len(d.gpus) > 0 { // an upgrade takes the library away for a moment
 			d.again = d.config.Now().Add(reopenAfter)
@@ -341,10 +347,9 @@ func (d *Driver) Sample(ctx context.Context, uuid string) (workload.Sample, erro
 
 // Processes implements device.Tenants. What the last sample saw is taken, so
 // that asking costs no call.
-func (d *Driver) Processes(ctx context.Context, uuid string) ([]int, error) {
+func (d *Driver) Processes(ctx context.Context, uuid string) ([]vacancy.Process, error) {
 	r, err := d.listed(ctx, uuid)
-	g, _ := d.find(uuid) // listed has reported an unknown GPU.
-	return tenants(g.facts, r), err
+	return withNames(r.Processes), err
 }
 
 // listed returns a recent reading that lists the processes of a device.

@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/devicetest"
 	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
 	"github.com/sluice-project/sluice/agent/device/health"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -97,8 +98,8 @@ func (r *rig) discover(t *testing.T) map[string]workload.Device {
 }
 
 var (
-	cardA = nvmlfake.New("GPU-a", 0)
-	cardB = nvmlfake.New("GPU-b", 1)
+	cardA = nvmlfake.New("GPU-a", 0).With("graphics_pids", "")
+	cardB = nvmlfake.New("GPU-b", 1).With("graphics_pids", "")
 )
 
 func TestConformance(t *testing.T) {
@@ -233,8 +234,8 @@ func TestAHungCallDelaysOthersByOneSample(t *testing.T) {
 	}
 }
 
-func TestADeviceThatHangsTwiceIsHung(t *testing.T) {
-	r := newRig(t, func(c *Config) { c.RetryAfter = time.Millisecond })
+func TestADeviceThatHangsForLongIsHung(t *testing.T) {
+	r := newRig(t, func(c *Config) { c.RetryAfter, c.HungAfter = time.Millisecond, time.Millisecond })
 	r.Set(nil, cardA, cardB)
 	r.discover(t)
 	r.Set(nil, cardA, cardB.With("hang", "nvmlDeviceGetPowerUsage"))
@@ -598,7 +599,7 @@ func TestMIGInstancesAreDevices(t *testing.T) {
 	if err != nil || s.Watts != 0 || s.MilliC != 61_000 || s.MemoryUsed != 0 {
 		t.Errorf("%+v, %v", s, err)
 	}
-	if pids, err := r.d.Processes(t.Context(), "MIG-GPU-a-1"); err != nil || fmt.Sprint(pids) != "[77]" {
+	if pids, err := r.d.Processes(t.Context(), "MIG-GPU-a-1"); err != nil || fmt.Sprint(vacancy.PIDs(pids)) != "[77]" {
 		t.Errorf("%v, %v", pids, err)
 	}
 	if _, err := r.d.SetPowerCap(t.Context(), "MIG-GPU-a-1", 200); workload.KindOf(err) != workload.Invalid {
@@ -641,7 +642,7 @@ func TestTenants(t *testing.T) {
 	r := newRig(t)
 	r.Set(nil, cardA.With("pids", "77,12,77"))
 	r.discover(t)
-	if pids, err := r.d.Processes(t.Context(), "GPU-a"); err != nil || fmt.Sprint(pids) != "[12 77]" {
+	if pids, err := r.d.Processes(t.Context(), "GPU-a"); err != nil || fmt.Sprint(vacancy.PIDs(pids)) != "[12 77]" {
 		t.Errorf("%v, %v", pids, err)
 	}
 	// In a container the ids mean other processes, or none.

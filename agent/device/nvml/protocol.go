@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 )
 
 // The agent and its helper speak frames over two pipes: four bytes of length,
@@ -130,22 +132,19 @@ type rows struct {
 // reading is one measurement. What is nil the device did not tell. A MIG instance has the power and
 // temperature of its card.
 type reading struct {
-	PowerMW    *uint32       `json:"power_mw,omitempty"`
-	LimitMW    *uint32       `json:"limit_mw,omitempty"`
-	EnforcedMW *uint32       `json:"enforced_mw,omitempty"`
-	EnergyMJ   *uint64       `json:"energy_mj,omitempty"` // since the driver was loaded
-	Celsius    *uint32       `json:"celsius,omitempty"`
-	GPU        *uint32       `json:"gpu,omitempty"` // percent
-	MemoryUsed *uint64       `json:"memory_used,omitempty"`
-	CoreMHz    *uint32       `json:"core_mhz,omitempty"`
-	MemoryMHz  *uint32       `json:"memory_mhz,omitempty"`
-	FanPercent *uint32       `json:"fan_percent,omitempty"`
-	Throttle   *uint64       `json:"throttle,omitempty"` // bits of why clocks are held down
-	Processes  []int         `json:"processes,omitempty"`
-	Listed     bool          `json:"listed,omitempty"` // Processes is known
-	Held       map[int]int64 `json:"held,omitempty"`   // bytes, of each process for which the driver tells them
-	// GraphicsOnly lists those of Processes that have no compute context.
-	GraphicsOnly []int `json:"graphics_only,omitempty"`
+	PowerMW    *uint32           `json:"power_mw,omitempty"`
+	LimitMW    *uint32           `json:"limit_mw,omitempty"`
+	EnforcedMW *uint32           `json:"enforced_mw,omitempty"`
+	EnergyMJ   *uint64           `json:"energy_mj,omitempty"` // since the driver was loaded
+	Celsius    *uint32           `json:"celsius,omitempty"`
+	GPU        *uint32           `json:"gpu,omitempty"` // percent
+	MemoryUsed *uint64           `json:"memory_used,omitempty"`
+	CoreMHz    *uint32           `json:"core_mhz,omitempty"`
+	MemoryMHz  *uint32           `json:"memory_mhz,omitempty"`
+	FanPercent *uint32           `json:"fan_percent,omitempty"`
+	Throttle   *uint64           `json:"throttle,omitempty"` // bits of why clocks are held down
+	Processes  []vacancy.Process `json:"clients,omitempty"`
+	Listed     bool              `json:"listed,omitempty"` // Processes is known
 	// MemoryCelsius is 0 if the device does not report it.
 	MemoryCelsius uint32 `json:"memory_celsius,omitempty"`
 	// Worst is the gravest return code of all calls behind the reading.

@@ -23,11 +23,8 @@ func get[T any](worst *int, into **T, v T, ret nvml.Return) {
 // fell off the bus says so there while some limits are still answered.
 func (h *helper) read(dev nvml.Device) reading {
 	var r reading
-	if m, ret := dev.GetMemoryInfo(); ret == nvml.SUCCESS {
-		r.MemoryUsed = &m.Used
-	} else {
-		r.Worst = worse(r.Worst, int(ret))
-	}
+	used, ret := h.usedMemory(dev)
+	get(&r.Worst, &r.MemoryUsed, used, ret)
 	v, ret := dev.GetPowerUsage()
 	get(&r.Worst, &r.PowerMW, v, ret)
 	v, ret = dev.GetPowerManagementLimit()
@@ -50,8 +47,8 @@ func (h *helper) read(dev nvml.Device) reading {
 	// there: what counts is what programs hold.
 	if r.Listed && r.MemoryUsed != nil && h.numa(dev) {
 		held := uint64(0)
-		for _, bytes := range r.Held { // This is a sum, so order does not matter.
-			held += uint64(bytes)
+		for _, p := range r.Processes {
+			held += uint64(max(p.Memory, 0))
 		}
 		r.MemoryUsed = &held
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/health"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -97,6 +98,9 @@ func (d *Driver) Reset(ctx context.Context, uuid string) error {
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		text := strings.Join(strings.Fields(string(out[:min(len(out), 400)])), " ")
+		if clients := d.clientsOf(g.facts.Minor); len(clients) > 0 {
+			text += "; the GPU is open in " + vacancy.Names(clients)
+		}
 		return workload.Errorf(workload.Unavailable, "nvml: reset %s: %w: %s", uuid, err, text)
 	}
 	d.edit(uuid, func(g *gpu) { g.suspect, g.told, g.reset = nil, "", d.config.Now() })
@@ -141,21 +145,21 @@ func (d *Driver) idle(ctx context.Context, uuid string, g gpu) error {
 		if err != nil {
 			return err
 		}
-		busy := g.works()
-		if g.suspect == nil {
-			if r, err := d.asked(ctx, id, request{Op: opSample}, "processes of"); err == nil {
-				busy = busy || len(r.Reading.Processes) > 0
-			}
-		}
-		if busy {
+		if g.works() {
 			return workload.Errorf(workload.Conflict, "nvml: %s is busy; %s is reset once it is idle", id, uuid)
+		}
+		if g.suspect != nil {
+			continue
+		}
+		if r, err := d.asked(ctx, id, request{Op: opSample}, "processes of"); err == nil && len(r.Reading.Processes) > 0 {
+			return workload.Errorf(workload.Conflict, "nvml: %s is open in %s", id, vacancy.Names(withNames(r.Reading.Processes)))
 		}
 	}
 	return nil
 }
 
 // SelfTest implements device.Tester: a fresh helper and library must find the
-// device, read it, and see neither a fault nor a tenant.
+// device, read it, and see no fault.
 func (d *Driver) SelfTest(ctx context.Context, uuid string) error {
 	g, err := d.find(uuid)
 	if err != nil {
@@ -171,12 +175,9 @@ func (d *Driver) SelfTest(ctx context.Context, uuid string) error {
 		return failure("test "+uuid, r.Ret)
 	}
 	dev, sample := describe(*r.Facts, *r.Reading), measure(*r.Facts, *r.Reading, 0)
-	pids := tenants(*r.Facts, *r.Reading)
 	switch {
 	case dev.Health != workload.Healthy && dev.Code != health.CodeMIG:
 		return workload.Errorf(workload.Unavailable, "nvml: test %s: %s", uuid, dev.Note)
-	case len(pids) > 0:
-		return workload.Errorf(workload.Unavailable, "nvml: test %s: process %d is using the GPU", uuid, pids[0])
 	case sample.Watts < 0 && sample.MilliC < 0 && g.facts.Parent == "":
 		return workload.Errorf(workload.Unavailable, "nvml: test %s: neither power nor temperature can be read", uuid)
 	case dev.Memory == 0 && !r.Facts.Shared:

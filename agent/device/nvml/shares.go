@@ -2,8 +2,6 @@ package nvml
 
 import (
 	"context"
-	"maps"
-	"slices"
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/workload"
@@ -21,13 +19,13 @@ func (d *Driver) Held(ctx context.Context, uuid string) (map[int]int64, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, pid := range r.Processes {
-		if _, told := r.Held[pid]; !told && !slices.Contains(r.GraphicsOnly, pid) {
+	held := map[int]int64{}
+	for _, p := range r.Processes {
+		if p.Memory < 0 && p.Compute {
 			return nil, workload.Errorf(workload.Unavailable, "nvml: %s does not report the memory of its processes", uuid)
 		}
+		held[p.PID] = max(p.Memory, 0)
 	}
-	held := map[int]int64{}
-	maps.Copy(held, r.Held)
 	return held, nil
 }
 

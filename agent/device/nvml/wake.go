@@ -32,6 +32,20 @@ type wakeup struct {
 var errWaking = &device.OpenError{State: workload.DriverWaking, Err: &workload.Error{Kind: workload.Unavailable,
 	Text: "NVIDIA's driver is still starting the GPUs, which is slow without persistence mode", Next: "wait; to avoid the delay, enable the service nvidia-persistenced"}}
 
+// errBusy replaces errWaking where the GPUs have never stopped.
+var errBusy = &device.OpenError{State: workload.DriverWaking, Err: &workload.Error{Kind: workload.Unavailable,
+	Text: "NVIDIA's driver is busy and does not answer", Next: "wait; if it lasts, see dmesg"}}
+
+// isPersistent reports whether some known GPU is in persistence mode. The caller holds d.mu.
+func (d *Driver) isPersistent() bool {
+	for _, g := range d.gpus { // Any match will do.
+		if g.facts.Persistence {
+			return true
+		}
+	}
+	return false
+}
+
 // open has the main helper open the library and count the devices. It replaces a helper that is gone. The
 // caller has the turn.
 func (d *Driver) open(ctx context.Context) (reply, error) {

@@ -44,7 +44,7 @@ func (inv *Reporter) TakeStatuses(status []device.DriverStatus) {
 	if len(inv.Devices.Devices()) >= runner.ManyDevices {
 		runner.ReduceGC()
 	}
-	if device.Waking(status) {
+	if device.Waking(status) || inv.Devices.AwaitsDriver() {
 		time.AfterFunc(device.WakePoll, inv.RequestDiscovery)
 	}
 	inv.drivers = slices.Clone(inv.isolation)

@@ -27,6 +27,7 @@ type Needs struct {
 	Occupancy interface {
 		GuestStatus() (workload.DriverStatus, bool)
 		HasForeign(workload.DeviceID) bool
+		WithCleanup(workload.Device) workload.Device
 	}
 	Payouts interface {
 		WithFault(workload.Device) workload.Device
@@ -73,7 +74,7 @@ func (inv *Reporter) remember(devices []workload.Device) {
 func (inv *Reporter) List() []workload.Device {
 	devices := inv.Devices.Devices()
 	for i, d := range devices {
-		d = inv.Supervisor.Describe(d)
+		d = inv.Occupancy.WithCleanup(inv.Supervisor.Describe(d))
 		if d.Foreign = inv.State().Others(d.ID); d.Foreign == "" {
 			d.Foreign = inv.Devices.Observed(d.ID)
 		}

@@ -2,60 +2,71 @@ package occupancy
 
 import (
 	"slices"
+	"sync"
 
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/agent/parts/part"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
-	"github.com/sluice-project/sluice/workload/cuda"
 )
 
-// tenants are the processes on a device.
+// tenants are the processes that work on a device.
 type tenants struct {
-	part.Processes
-	// strangers are those that do the work of others.
-	strangers []int
+	working   []vacancy.Process
+	strangers []int // These do the work of others.
 }
 
-func withoutDaemons(pids []int) []int {
-	return slices.DeleteFunc(slices.Clone(pids), func(pid int) bool { return cuda.IsDaemon(ProcessName(pid)) })
+// occupants applies the rule for free GPUs. The driver may still list a process that has ended, which owns nothing.
+func (oc *Tracker) occupants(g vacancy.GPU) vacancy.Occupants {
+	g.Processes = slices.DeleteFunc(slices.Clone(g.Processes), func(p vacancy.Process) bool { return !Alive(p.PID) })
+	return oc.config.Rule.Check(g)
 }
 
-// FindForeign compares who uses each device with what the agent has started. A process counts as foreign when it is
-// seen twice, so that one which only queries the GPU stops no miner. On a lent node all processes are the replica's.
-func (oc *Tracker) FindForeign(seen []part.Processes) {
+// Observe takes a round of samples.
+func (oc *Tracker) Observe(round []part.Occupancy) {
 	if oc.tenants == nil {
 		oc.tenants, oc.foreign = map[workload.DeviceID]tenants{}, map[workload.DeviceID]string{}
 	}
-	_, lent := oc.lendingRun()
-	var roots map[int]bool // They are read only if somebody uses a device.
-	for _, processes := range seen {
-		t := tenants{Processes: processes}
-		before := oc.tenants[t.Device]
-		if !t.Known { // The last answer stands while its processes live.
-			t = before
+	roots := sync.OnceValue(oc.roots) // They are read only if somebody uses a device.
+	for _, seen := range round {
+		d, _ := oc.Devices.Device(seen.Device)
+		if d.Kind != workload.GPU {
+			seen.Answered = true // Only a stuck process occupies it.
 		}
-		if roots == nil && len(t.PIDs) > 0 {
-			roots = oc.roots()
-		}
-		selfTest := oc.Supervision.IsRepairing(t.Device) || oc.Maintenance.IsTesting() // Its process belongs to no run.
-		t.strangers = slices.DeleteFunc(withoutDaemons(t.PIDs), func(pid int) bool {
-			return lent || (selfTest && !slices.Contains(before.strangers, pid)) || descends(pid, roots) || !Alive(pid)
-		})
-		if t.Known {
-			oc.tenants[t.Device] = t
-		}
-		confirmed := slices.DeleteFunc(slices.Clone(t.strangers), func(pid int) bool { return !slices.Contains(before.strangers, pid) })
-		if len(confirmed) > 0 {
-			oc.foreign[t.Device] = nameProcesses(confirmed)
-			continue
-		}
-		delete(oc.foreign, t.Device)
-		if len(t.strangers) > 0 {
-			oc.Telemetry.RequestSample()
-		}
+		occupants := oc.occupants(seen.GPU)
+		oc.findForeign(seen, occupants.Working, roots)
+		oc.trackCleanup(d, seen, occupants)
 	}
 }
 
+// findForeign compares who works on a device with what the agent has started. A process counts as foreign when it is
+// seen twice, so that one which only queries the GPU stops no miner. On a lent node all processes are the replica's.
+func (oc *Tracker) findForeign(seen part.Occupancy, working []vacancy.Process, roots func() map[int]bool) {
+	id := seen.Device
+	before := oc.tenants[id]
+	if !seen.Listed { // The last answer stands while its processes live.
+		working = before.working
+	}
+	_, lent := oc.lendingRun()
+	selfTest := oc.Supervision.IsRepairing(id) || oc.Maintenance.IsTesting() // Its process belongs to no run.
+	isNew := func(p vacancy.Process) bool { return !slices.Contains(before.strangers, p.PID) }
+	strangers := slices.DeleteFunc(slices.Clone(working), func(p vacancy.Process) bool {
+		return lent || (selfTest && isNew(p)) || descends(p.PID, roots()) || !Alive(p.PID)
+	})
+	if seen.Listed {
+		oc.tenants[id] = tenants{working, vacancy.PIDs(strangers)}
+	}
+	if confirmed := slices.DeleteFunc(slices.Clone(strangers), isNew); len(confirmed) > 0 {
+		oc.foreign[id] = vacancy.Names(confirmed)
+		return
+	}
+	delete(oc.foreign, id)
+	if len(strangers) > 0 {
+		oc.Telemetry.RequestSample()
+	}
+}
+
+// Alive reports whether a process exists and has not ended.
 func Alive(pid int) bool {
 	p, err := shim.Identify(pid)
 	return err == nil && p.Alive()
@@ -86,8 +97,8 @@ func (oc *Tracker) roots() map[int]bool {
 // HasForeign reports whether a foreign process uses a device.
 func (oc *Tracker) HasForeign(id workload.DeviceID) bool { return oc.foreign[id] != "" }
 
-// PIDsOn returns the processes that the last sample has seen on a device.
-func (oc *Tracker) PIDsOn(id workload.DeviceID) []int { return oc.tenants[id].PIDs }
+// PIDsOn returns the processes that the last sample has seen at work on a device.
+func (oc *Tracker) PIDsOn(id workload.DeviceID) []int { return vacancy.PIDs(oc.tenants[id].working) }
 
 // Busy reports whether anything uses a device.
 func (oc *Tracker) Busy(id workload.DeviceID) bool {
@@ -97,5 +108,5 @@ func (oc *Tracker) Busy(id workload.DeviceID) bool {
 		}
 	}
 	d, ok := oc.Devices.Device(id)
-	return len(oc.PIDsOn(id)) > 0 || ok && oc.held(d.UUID)
+	return slices.ContainsFunc(oc.PIDsOn(id), Alive) || ok && len(oc.stuckOn(d.UUID)) > 0
 }

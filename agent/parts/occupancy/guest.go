@@ -80,13 +80,16 @@ func (oc *Tracker) SteerGuest() {
 	oc.lending.lender.SetUse(guest.Use(oc.State().GPUUse(oc.Clocks(), isGPU)))
 }
 
-// gpuProcesses lists the processes on all GPUs. The sample renews the driver's list.
+// gpuProcesses lists the processes on all GPUs, except idle windows.
 func (oc *Tracker) gpuProcesses(ctx context.Context) []int {
 	var all []int
 	for _, d := range oc.GPUs() {
-		if _, err := oc.Devices.Sample(ctx, d.ID); err == nil {
-			pids, _ := oc.Devices.Processes(ctx, d.ID)
-			all = append(all, pids...)
+		g, _ := oc.Devices.ReadOccupancy(ctx, d) // A silent driver lists none.
+		working := oc.occupants(g).Working
+		for _, p := range g.Processes {
+			if !p.Graphics || slices.Contains(working, p) { // No name protects a guest's process.
+				all = append(all, p.PID)
+			}
 		}
 	}
 	return all

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/health"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/agent/guest"
 	"github.com/sluice-project/sluice/agent/parts/part"
 	"github.com/sluice-project/sluice/agent/reconcile"
@@ -15,9 +16,10 @@ import (
 
 // Config has the part's settings, as in agent.Config.
 type Config struct {
-	Guest                    guest.Config
-	VacateLimit, YieldLinger time.Duration
-	Stuck                    map[string][]shim.Process // It is part of the agent's record.
+	Guest                                    guest.Config
+	Rule                                     vacancy.Rule
+	VacateLimit, YieldLinger, CleanupTimeout time.Duration
+	Stuck                                    map[string][]shim.Process // It is part of the agent's record.
 }
 
 // Needs is all that the part asks of the rest of the agent.
@@ -45,11 +47,13 @@ type Tracker struct {
 	tenants   map[workload.DeviceID]tenants // of the last look
 	foreign   map[workload.DeviceID]string
 	others    atomic.Pointer[map[workload.DeviceID]reconcile.OtherUse]
+	cleanups  map[workload.DeviceID]cleanup
+	cleaning  map[workload.DeviceID]bool // The reconciler has this.
 	overdrawn map[reconcile.RunID]string // why a workload on a share was killed
 	lending   lending
 }
 
 // New returns the part without its Needs.
 func New(node *part.Node, config Config) *Tracker {
-	return &Tracker{Node: node, config: config, overdrawn: map[reconcile.RunID]string{}}
+	return &Tracker{Node: node, config: config, cleanups: map[workload.DeviceID]cleanup{}, overdrawn: map[reconcile.RunID]string{}}
 }

@@ -28,18 +28,23 @@ func (oc *Tracker) UpdateOthers() {
 	claims := claim.Live(oc.DataDir, oc.lending.slurmRead)
 	oc.lending.claimed = slices.ContainsFunc(claims, func(c claim.Claim) bool { return !c.Prolog })
 	uses := map[workload.DeviceID]reconcile.OtherUse{}
-	if len(claims) > 0 || len(oc.foreign) > 0 || oc.lending.status.Foreign != "" {
+	if len(claims)+len(oc.foreign)+len(oc.cleanups) > 0 || oc.lending.status.Foreign != "" {
 		for _, d := range oc.GPUs() {
 			if use := oc.otherUse(d, claims); use.By != "" {
 				uses[d.ID] = use
 			}
 		}
 	}
-	if maps.Equal(uses, oc.UsedByOthers()) {
+	cleaning := map[workload.DeviceID]bool{}
+	for id, c := range oc.cleanups { // The order does not matter for a set.
+		cleaning[id] = !c.hidden || !oc.isOverdue(c)
+	}
+	if maps.Equal(uses, oc.UsedByOthers()) && maps.Equal(cleaning, oc.cleaning) {
 		return
 	}
 	oc.others.Store(&uses)
-	oc.Apply(reconcile.UsedByOthers{Uses: uses})
+	oc.cleaning = cleaning
+	oc.Apply(reconcile.UsedByOthers{Uses: uses, Cleaning: cleaning})
 	oc.Inventory.Report()
 }
 
@@ -53,6 +58,9 @@ func (oc *Tracker) otherUse(d workload.Device, claims []claim.Claim) reconcile.O
 	}
 	if by := oc.foreign[d.ID]; by != "" {
 		return reconcile.OtherUse{By: by, Linger: oc.config.YieldLinger}
+	}
+	if c := oc.cleanups[d.ID]; c.hidden && oc.isOverdue(c) {
+		return reconcile.OtherUse{By: "a process that the agent cannot see"}
 	}
 	return reconcile.OtherUse{By: claimant(claims, d)}
 }

@@ -48,27 +48,3 @@ func ParentOf(pid int) int {
 	parent, _ := strconv.Atoi(fields[1])
 	return parent
 }
-
-// ProcessName returns "" for a process that has gone.
-func ProcessName(pid int) string {
-	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid))
-	return strings.ToValidUTF8(strings.TrimSpace(string(name)), "?")
-}
-
-// named is how many foreign processes are named.
-const named = 3
-
-func nameProcesses(pids []int) string {
-	var parts []string
-	for _, pid := range pids[:min(len(pids), named)] {
-		text := fmt.Sprintf("pid %d", pid)
-		if n := ProcessName(pid); n != "" {
-			text += " (" + n + ")"
-		}
-		parts = append(parts, text)
-	}
-	if more := len(pids) - named; more > 0 {
-		parts = append(parts, fmt.Sprintf("%d more", more))
-	}
-	return strings.Join(parts, ", ")
-}

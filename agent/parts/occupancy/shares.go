@@ -10,7 +10,7 @@ import (
 
 // EnforceShareMemory records the memory of each share's workload in its sample, and kills a workload that holds
 // more than its share. It gets no time to save: its neighbours need that memory now.
-func (oc *Tracker) EnforceShareMemory(fresh []workload.Sample, seen []part.Processes) {
+func (oc *Tracker) EnforceShareMemory(fresh []workload.Sample, seen []part.Occupancy) {
 	for i, t := range seen {
 		if t.Held == nil {
 			continue

@@ -3,28 +3,18 @@ package occupancy
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"slices"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/device/health"
 	"github.com/sluice-project/sluice/agent/parts/part"
-	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A successor must find its devices empty. That the last workload's processes
-// are gone is not enough: the kernel driver gives memory back after them, and
-// after a fault perhaps never.
 const (
 	vacateFirst = 20 * time.Millisecond // between two looks, doubling
 	vacateLast  = 500 * time.Millisecond
-	// A driver keeps some memory for itself; a device is empty below this share.
-	idleShare = 16
 )
 
-// AwaitFree waits until nothing holds memory of the devices.
-// Unavailable: one stays occupied; it is then on the ladder, as only a reset frees it.
+// AwaitFree is the last check before a start. The reconciler has waited for a cleanup, so this finds what came after the last sample.
 func (oc *Tracker) AwaitFree(s *part.Start) error {
 	if adopts, err := oc.awaitGuest(s); err != nil || adopts {
 		return err
@@ -34,17 +24,9 @@ func (oc *Tracker) AwaitFree(s *part.Start) error {
 		if err != nil {
 			return err
 		}
-		if why == "" {
-			continue
+		if why != "" {
+			return part.NodeFault(workload.Errorf(workload.Unavailable, "device %s: %s", id, why))
 		}
-		text := fmt.Sprintf("%s after the last workload has ended", why)
-		oc.Call(s.Ctx, func() {
-			if d, ok := oc.Devices.Device(id); ok {
-				oc.Supervision.Step(id, d.UUID, health.Told{Code: "memory-held", Text: text, Action: health.Reset})
-				oc.Inventory.Report()
-			}
-		})
-		return part.NodeFault(workload.Errorf(workload.Unavailable, "device %s: %s", id, text))
 	}
 	return nil
 }
@@ -86,52 +68,6 @@ func (oc *Tracker) occupied(ctx context.Context, d workload.Device) (why string,
 	if part.IsShare(d.UUID) { // its neighbours stay
 		return oc.Devices.Crowded(ctx, d.ID)
 	}
-	pids, known := oc.Devices.Processes(ctx, d.ID)
-	if pids = withoutDaemons(pids); known && len(pids) > 0 {
-		// One that is on its way out is listed for a moment longer.
-		return "it is used by " + nameProcesses(pids), true
-	}
-	s, err := oc.Devices.Sample(ctx, d.ID)
-	if err == nil && d.Memory > 0 && s.MemoryUsed > d.Memory/idleShare {
-		return fmt.Sprintf("%d MiB of its memory are not given back", s.MemoryUsed>>20), true
-	}
-	return "", err == nil
-}
-
-// QuarantineStuck quarantines the devices of a run whose processes no signal ends: they
-// sleep in the kernel, and may touch the devices whenever they wake. Others of
-// the node are not concerned.
-func (oc *Tracker) QuarantineStuck(e *part.End) {
-	run, list := e.Run, e.Exit.Stuck
-	if len(list) == 0 {
-		return
-	}
-	var pids []int
-	for _, p := range list {
-		pids = append(pids, p.PID)
-	}
-	for _, id := range run.Devices {
-		d, ok := oc.Devices.Device(id)
-		if !ok {
-			continue
-		}
-		oc.config.Stuck[d.UUID] = slices.Clone(list)
-		oc.SaveAfter(0)
-		oc.Supervision.Step(id, d.UUID, health.Told{Code: "unkillable", Text: nameProcesses(pids) + " sleeps in the kernel and cannot be killed", Action: health.Reset})
-	}
-	oc.Inventory.Report()
-}
-
-// held reports whether a process that could not be killed is still there.
-func (oc *Tracker) held(uuid string) bool {
-	list, ok := oc.config.Stuck[uuid]
-	if !ok {
-		return false
-	}
-	if slices.ContainsFunc(list, shim.Process.Alive) {
-		return true
-	}
-	delete(oc.config.Stuck, uuid)
-	oc.SaveAfter(0)
-	return false
+	g, err := oc.Devices.ReadOccupancy(ctx, d)
+	return oc.occupants(g).String(), err == nil
 }

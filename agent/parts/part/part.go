@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
@@ -102,12 +103,12 @@ func (p *PerSession[T]) Of(s *Session) *T {
 	return &p.value
 }
 
-// Processes are those that a driver sees on a device.
-type Processes struct {
-	Device workload.DeviceID
-	PIDs   []int
-	Known  bool
-	Held   map[int]int64 // It has the bytes of each process on a share's whole card.
+// Occupancy is what a driver sees on a device.
+type Occupancy struct {
+	vacancy.GPU
+	Device   workload.DeviceID
+	Answered bool
+	Held     map[int]int64 // It has the bytes of each process on a share's whole card.
 }
 
 // GPUs lists the devices that are GPUs, or parts of one.

@@ -30,6 +30,7 @@ type End struct {
 	runner.Ended
 	Run    reconcile.Run
 	Stored Meta
+	GPUs   []Occupancy // They were read after the end.
 	// Await is set by a step whose work may block. It runs beside the loop, before the next step.
 	Await func()
 }

@@ -31,7 +31,7 @@ type Needs struct {
 		ResendDefiance()
 		Report()
 	}
-	Sampled func(fresh []workload.Sample, seen []part.Processes, silent []bool)
+	Sampled func(fresh []workload.Sample, seen []part.Occupancy, silent []bool)
 }
 
 // Sampler knows what has been measured, and what the leader has heard of it.
@@ -148,7 +148,7 @@ func (sm *Sampler) sampleAll(ctx context.Context, all bool) {
 		}
 	}
 	list := make([]workload.Sample, len(devices))
-	tenants := make([]part.Processes, len(devices))
+	tenants := make([]part.Occupancy, len(devices))
 	silent := make([]bool, len(devices))
 	limit := make(chan struct{}, 8)
 	var wg sync.WaitGroup
@@ -161,7 +161,7 @@ func (sm *Sampler) sampleAll(ctx context.Context, all bool) {
 		list[i] = s
 		tenants[i].Device, silent[i] = d.ID, err != nil
 		if err == nil {
-			tenants[i].PIDs, tenants[i].Known = sm.Devices.Processes(ctx, d.ID)
+			tenants[i].GPU, tenants[i].Answered = sm.Devices.Occupancy(ctx, d, s), true
 			tenants[i].Held = sm.Devices.Holdings(ctx, d.ID)
 		}
 	}

@@ -133,6 +133,9 @@ func Command(a *command.App) *cobra.Command {
 	addMaintenanceFlags(f, &conf.Maintenance)
 	command.DurationVar(f, &conf.YieldLinger, "yield-linger", occupancy.DefaultYieldLinger,
 		"how long a GPU stays free after the last process that Sluice did not start")
+	command.DurationVar(f, &conf.CleanupTimeout, "cleanup-timeout", occupancy.DefaultCleanupTimeout,
+		"how long work waits for a GPU's memory or driver before it goes elsewhere")
+	addIgnoreFlag(f, &conf.IgnorePrograms)
 	addGuestFlags(f, &conf.Guest)
 	addGuestDaemonFlags(f, &conf.Guest)
 	logs.Add(f)

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/sluice-project/sluice/agent/device/checkup"
 	"github.com/sluice-project/sluice/agent/device/nvml"
@@ -21,16 +22,17 @@ import (
 
 func agentCheckCommand(a *command.App) *cobra.Command {
 	var dir, file string
+	var node checkup.Node
 	cmd := &cobra.Command{
 		Use: "check", Short: "Test that Sluice can read, isolate and control this machine's GPUs", Args: command.Arguments(),
 		Long: "Test that Sluice can read, isolate and control this machine's GPUs. The command\n" +
-			"reads each GPU, isolates a process, runs a small CUDA program as a job and as a\n" +
-			"miner, lowers the power limit by a tenth, and restores it. Run it as root, as\n" +
-			"the agent runs. It needs no server, leaves busy GPUs alone, and exits with 1 if\n" +
-			"a check fails.",
+			"reads each GPU, checks that it is free, and runs NVML and a small CUDA program\n" +
+			"in a job's sandbox, and an all-reduce if PyTorch is installed. It lowers the\n" +
+			"power limit by a tenth, and restores it. Run it as root, as the agent runs. It\n" +
+			"needs no server, leaves busy GPUs alone, and exits with 1 if a check fails.",
 		Example: "  sudo sluice agent check --report gpus.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			report, err := checkGPUs(cmd.Context(), a, dir)
+			report, err := checkGPUs(cmd.Context(), a, node, dir)
 			if err != nil {
 				return err
 			}
@@ -45,18 +47,20 @@ func agentCheckCommand(a *command.App) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&file, "report", "", "write a bug report to this file; it has no secrets, host names or serial numbers")
 	cmd.Flags().StringVar(&dir, "data-dir", defaultAgentDir, "data directory of this machine's agent; while that runs, no power limit is changed")
+	cmd.Flags().StringVar(&node.Python, "python", "python3", "the Python whose PyTorch runs the all-reduce")
+	addIgnoreFlag(cmd.Flags(), &node.Rule.Ignored)
 	return cmd
 }
 
 // checkGPUs runs the checks and prints each GPU's results as they come.
-func checkGPUs(ctx context.Context, a *command.App, dataDir string) (checkup.Report, error) {
+func checkGPUs(ctx context.Context, a *command.App, node checkup.Node, dataDir string) (checkup.Report, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return checkup.Report{}, err
 	}
 	driver := nvml.New(nvml.Config{})
 	defer driver.Close()
-	node := checkup.Node{Shim: []string{self, "shim"}, OwnAccounts: true, Managed: store.AgentRuns(dataDir)}
+	node.Shim, node.OwnAccounts, node.Managed = []string{self, "shim"}, true, store.AgentRuns(dataDir)
 	node.Available = shim.Survey(node.Shim)
 	report, err := node.Run(ctx, driver, func(d checkup.Device) {
 		fmt.Fprintln(a.Out, cli.Clean(d.UUID))
@@ -104,4 +108,8 @@ func checkVerdict(a *command.App, report checkup.Report) error {
 		return nil
 	}
 	return &cli.Exit{Code: cli.ExitFailed, Err: problem}
+}
+
+func addIgnoreFlag(f *pflag.FlagSet, names *[]string) {
+	f.StringSliceVar(names, "ignore-programs", nil, "names of programs that keep no miner or job off a GPU, such as firefox,obs")
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/sim"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/agent/parts/inventory"
 	"github.com/sluice-project/sluice/agent/parts/miners"
 	"github.com/sluice-project/sluice/agent/runner/shim"
@@ -113,7 +114,7 @@ func SampleDevices(ctx context.Context, drivers []device.Driver) (Machine, error
 		if seen.Sample, err = set.Sample(ctx, d.ID); err != nil && seen.Note == "" {
 			seen.Note = err.Error()
 		}
-		seen.Processes, _ = set.Processes(ctx, d.ID)
+		seen.Processes = vacancy.PIDs(vacancy.Rule{}.Check(set.Occupancy(ctx, d, workload.Sample{})).Working)
 		seen.Traits = set.Traits(ctx, d.ID)
 		if driver, ok := set.Driver(d.ID); ok {
 			seen.Abilities = device.Abilities(driver)

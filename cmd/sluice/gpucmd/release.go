@@ -28,10 +28,10 @@ func gpuReleaseCommand(a *command.App) *cobra.Command {
 		Short: "Give devices another try after a repair",
 		Long: "Report that devices have been serviced. Sluice drops their measured figures and\n" +
 			"their waits, and tries them at once. Naming a node or a place releases all its\n" +
-			"quarantined devices. The node tests each of those. One that passes mines on\n" +
-			"probation for half an hour, and then returns to all work. One that fails keeps\n" +
-			"waiting. An offline node gets the release when it is back. To end a person's\n" +
-			"park, use \"sluice gpu resume\".\n\n" +
+			"devices in quarantine or on probation. The node tests a quarantined one. If it\n" +
+			"passes, it mines on probation for half an hour, or until the next release. An\n" +
+			"offline node gets the release when it is back. To end a person's park,\n" +
+			"use \"sluice gpu resume\".\n\n" +
 			"The audit records the release, its reason and its author.",
 		Args: g.checkArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -81,7 +81,7 @@ func releaseDevices(ctx context.Context, a *command.App, g *deviceSelector, reas
 	return errors.Join(failed...)
 }
 
-// listQuarantinedDevices returns the IDs of the selected devices that are in quarantine or named. It fails if an
+// listQuarantinedDevices returns the IDs of the selected devices that are in quarantine, on probation or named. It fails if an
 // argument or the place has no such device.
 func listQuarantinedDevices(ctx context.Context, fleet *place.Fleet, g *deviceSelector) (ids []string, err error) {
 	devices, err := g.devices(ctx, fleet)
@@ -90,7 +90,7 @@ func listQuarantinedDevices(ctx context.Context, fleet *place.Fleet, g *deviceSe
 	}
 	held := slices.DeleteFunc(devices, func(d *sluicev1.Gpu) bool {
 		named := slices.ContainsFunc(g.scopes, func(s config.Scope) bool { return string(s.Device) == d.GetId() })
-		return !named && d.GetHealth() != string(workload.InQuarantine)
+		return !named && d.GetHealth() != string(workload.InQuarantine) && d.GetHealth() != string(workload.OnProbation)
 	})
 	for _, s := range g.scopes {
 		if !slices.ContainsFunc(held, func(d *sluicev1.Gpu) bool { return s.Includes(doctor.DeviceScope(d)) }) {

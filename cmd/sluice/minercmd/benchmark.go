@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/rate"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/agent/mining/stratum/practice"
 	"github.com/sluice-project/sluice/agent/offline"
 	"github.com/sluice-project/sluice/agent/parts/miners"
@@ -167,11 +168,19 @@ func firstFreeGPU(ctx context.Context) (uuid string) {
 			continue
 		}
 		uuid = d.UUID
-		if pids, _ := set.Processes(ctx, d.ID); len(pids) == 0 && d.Health.Usable() {
+		if whyOccupied(ctx, set, d) == "" && d.Health.Usable() {
 			break
 		}
 	}
 	return uuid
+}
+
+func whyOccupied(ctx context.Context, set *device.Set, d workload.Device) string {
+	if d.Kind != workload.GPU {
+		return ""
+	}
+	g, _ := set.ReadOccupancy(ctx, d) // The device's health tells of an error.
+	return vacancy.Rule{}.Check(g).String()
 }
 
 // findBenchmarkDevice finds the device that --device or --serial names. It fails if that is busy or
@@ -187,9 +196,8 @@ func findBenchmarkDevice(ctx context.Context, b benchmarkFlags) (*device.Set, wo
 		if d.UUID != b.uuid && !(b.uuid == "" && d.Driver == "serial") {
 			continue
 		}
-		pids, _ := set.Processes(ctx, d.ID)
-		if len(pids) > 0 {
-			err = workload.Errorf(workload.Conflict, "device %s is used by %d processes", d.UUID, len(pids))
+		if why := whyOccupied(ctx, set, d); why != "" {
+			err = workload.Errorf(workload.Conflict, "device %s: %s", d.UUID, why)
 		} else if !d.Health.Usable() {
 			err = workload.Errorf(workload.Unavailable, "device %s is %s: %s", d.UUID, d.Health, d.Note)
 		}

@@ -45,10 +45,12 @@ func Build(dir string) (string, error) {
 // GPU is one scripted device: keys of fake.c.
 type GPU map[string]string
 
-// New returns a healthy card in slot n of the bus.
+// New returns a healthy card in slot n of the bus. Like a real one, it has a reserve, a window and memory that nobody owns.
+// The window is process 1, which always lives.
 func New(uuid string, n int) GPU {
 	return GPU{"uuid": uuid, "pci": fmt.Sprintf("00000000:%02X:00.0", 0x10+n), "name": "NVIDIA GeForce RTX 3080", "minor": fmt.Sprint(n), "memory": fmt.Sprint(int64(10) << 30),
-		"memory_used": fmt.Sprint(1 << 30), "persistence": "1", "compute_mode": "0", "power": "219400", "limit_default": "320000", "limit_min": "100000", "limit_max": "350000",
+		"memory_used": fmt.Sprint(1 << 30), "memory_reserved": fmt.Sprint(434 << 20), "graphics_pids": fmt.Sprint("1:", 780<<20),
+		"persistence": "1", "compute_mode": "0", "power": "219400", "limit_default": "320000", "limit_min": "100000", "limit_max": "350000",
 		"temperature": "61", "utilization": "97", "clock": "1710", "clock_memory": "9501", "fan": "45", "energy": "36000000", "throttle": "4", "ecc": "0", "ecc_ever": "0", "ecc_corrected": "0"}
 }
 

@@ -11,6 +11,9 @@
 //   fabric, fabric_status  its registration with the fabric manager
 //   graphics_pids, mps_pids  the other two lists of processes, written as pids
 //   pids=PID[:BYTES],... the processes on it; -1 bytes is NVML_VALUE_NOT_AVAILABLE
+//   loads=PID:PERCENT,... the processes that are not idle
+//   memory_used, memory_reserved  bytes, as nvidia-smi -q shows them
+//   node=PATH            it refuses its handle to a process that cannot read this
 //   mig, mig_instances   whether it is cut, and into how many; an instance tells
 //                        name (with mig_profile), mig_memory and mig_pids only
 //
@@ -187,6 +190,8 @@ EXPORT int nvmlDeviceGetHandleByIndex_v2(u32 index, struct handle **out) {
     if (!initialised) END(UNINIT);
     if ((int)index >= devices() || !value(index, "pci", pci, sizeof pci)) END(INVALID);
     int ret = scripted(index, __func__);
+    char node[4096];
+    if (!ret && value(index, "node", node, sizeof node) && access(node, R_OK)) ret = 4; // NVML_ERROR_NO_PERMISSION
     *out = handle_of(pci, 0);
     END(ret);
 }
@@ -247,10 +252,23 @@ GET(u32, nvmlDeviceGetPowerManagementDefaultLimit, "limit_default")
 
 EXPORT int nvmlDeviceGetMemoryInfo(struct handle *d, struct memory *out) {
     BEGIN(d);
-    u64 total = 0, used = 0;
+    u64 total = 0, used = 0, reserved = 0;
     if (!ret) ret = number(i, d->mig ? "mig_memory" : "memory", &total);
     if (!ret && !d->mig) number(i, "memory_used", &used);
-    if (!ret) *out = (struct memory){total, total - used, used};
+    if (!ret && !d->mig) number(i, "memory_reserved", &reserved);
+    if (!ret) *out = (struct memory){total, total - used - reserved, used + reserved}; // as nvml.h says of this version
+    END(ret);
+}
+
+struct memory2 { u32 version; u64 total, reserved, free, used; };
+EXPORT int nvmlDeviceGetMemoryInfo_v2(struct handle *d, struct memory2 *out) {
+    struct memory first = {0};
+    int refused = nvmlDeviceGetMemoryInfo(d, &first);
+    BEGIN(d);
+    u64 reserved = 0;
+    if (!ret) ret = out->version == (sizeof *out | 2 << 24) ? refused : INVALID;
+    if (!ret && !d->mig) number(i, "memory_reserved", &reserved);
+    if (!ret) *out = (struct memory2){out->version, first.total, reserved, first.free, first.used - reserved};
     END(ret);
 }
 EXPORT int nvmlDeviceGetNumaNodeId(struct handle *d, u32 *out) {
@@ -413,6 +431,19 @@ static int processes(int ret, int i, const char *key, u32 *n, struct process *ou
 PROCESSES(nvmlDeviceGetComputeRunningProcesses_v3, "pids")
 PROCESSES(nvmlDeviceGetGraphicsRunningProcesses_v3, "graphics_pids")
 PROCESSES(nvmlDeviceGetMPSComputeRunningProcesses_v3, "mps_pids")
+
+struct load { u32 pid; u64 at; u32 sm, memory, encoder, decoder; };
+EXPORT int nvmlDeviceGetProcessUtilization(struct handle *d, struct load *out, u32 *n, u64 since) {
+    BEGIN(d);
+    WHOLE(d);
+    struct process busy[16];
+    u32 found = 16;
+    ret = processes(ret, i, "loads", &found, busy);
+    if (!ret) ret = !found ? NOTFOUND : !out || *n < found ? SMALL : OK;
+    for (u32 k = 0; !ret && k < found; k++) out[k] = (struct load){busy[k].pid, since + 1, busy[k].used, 0, 0, 0};
+    if (!out || !ret) *n = found;
+    END(ret);
+}
 
 static int steps(int i, const char *key, u32 *n, u32 *out) {
     char text[256], *rest;
