@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/offline"
@@ -115,7 +116,7 @@ func (n *gpuNode) restart() {
 // with a sound driver and its cards.
 func (n *gpuNode) reboot(lost string) {
 	n.stop()
-	_, err := offline.Clear(context.Background(), agent.Config{DataDir: n.config.DataDir})
+	_, err := offline.Clear(context.Background(), agent.Config{DataDir: n.config.DataDir}.Dialer(), nil)
 	if err = errors.Join(err, os.RemoveAll(filepath.Join(n.config.DataDir, lost))); err != nil {
 		n.t.Error(err)
 	}

@@ -213,6 +213,13 @@ func (as *excluded) endOf(e *jobEntry) (workload.Reason, bool) {
 	if why, forced := firstReason(as.forced, e); forced {
 		return why, true
 	}
+	if e.attempt.Phase == workload.Reserved || e.attempt.Phase == workload.Starting { // Its node would wait for as long as a GPU fails.
+		for _, id := range e.attempt.Devices {
+			if d := as.View.Devices.Ref(id); d != nil && d.Health == workload.Failing {
+				return unhealthy(*d), true
+			}
+		}
+	}
 	if !e.replica && as.Wall < e.withinLimitUntil {
 		return workload.Reason{}, false
 	}

@@ -186,10 +186,13 @@ func (s *stopSearch) serveRanks(pinned *Round) *Round {
 func (s *stopSearch) serveGuarantees(pinned *Round) *Round {
 	check, before := s.check(s.proposed, &servedRow{}), len(s.allowed)
 	check.successors = slices.DeleteFunc(check.successors, func(id workload.JobID) bool { return !s.first.queue.owed[id] || pinned.Places(id) })
-	isCovered := func(id workload.JobID) bool { return slices.Contains(check.successors, id) }
 	for _, id := range s.proposed.preempted() {
 		stop, _ := check.mayStop(id)
-		if stop.cause == state.StopRank && slices.ContainsFunc(s.proposed.takersOf(*s.first.entryOf(id).attempt), isCovered) {
+		victim := s.first.entryOf(id)
+		needsIt := func(covered workload.JobID) bool { // It takes the victim's devices, or its place under their tenant's limit.
+			return slices.Contains(s.proposed.takersOf(*victim.attempt), covered) || s.first.entryOf(covered).tenant == victim.tenant
+		}
+		if stop.cause == state.StopRank && slices.ContainsFunc(check.successors, needsIt) {
 			s.allowed[id] = stop
 		}
 	}

@@ -138,9 +138,20 @@ func (c *stopCheck) losesMoney(id workload.JobID) bool {
 		return false
 	}
 	if b.pricesPower(b.inventory.classes[b.Problem.Offers[job.Current].Class].site) {
-		return true
+		return !c.minesForRow(b.offering.entries[pos])
 	}
 	return !c.dwells && !b.outbidsMiners(job.Current, map[int64]int64{})
+}
+
+// minesForRow reports whether a victim's device would mine under a target or floor. Its stop then only serves that row more
+// cheaply, and no price would forbid its restart.
+func (c *stopCheck) minesForRow(e *jobEntry) bool {
+	for i := range c.Board.inventory.devicesOfJob(e) {
+		if c.Placed.Uses[i].Kind == decide.UseMining {
+			return slices.ContainsFunc(c.Board.Problem.Rows, steers)
+		}
+	}
+	return false
 }
 
 // wouldBeReplaced reports whether a victim counts for a minimum that would start the next job at a loss, or that may just

@@ -328,3 +328,26 @@ func TestUnderATargetAVictimWaitsForAStrongerOneThatSaves(t *testing.T) {
 	w.step()
 	w.wantPhase(workload.Queued, weak)
 }
+
+func TestAGuaranteeStopsItsTenantsBorrowedJobUnderAMinimum(t *testing.T) {
+	w := worldOfG1(t, 3, tenant("lab", 1, 1), targetHaving("use: training, measure: devices, min: 3 GPUs"))
+	w.submit("borrowed", 2, "2", of("lab"), limit(10*time.Hour))
+	w.submit("narrow", 1, "1", limit(10*time.Hour))
+	w.run()
+	filler, covered := w.submit("filler", 2, "1", limit(time.Hour)), w.submit("covered", 1, "1", of("lab"))
+	w.run()
+	w.wantPhase(workload.Active, filler, covered)
+}
+
+func TestAJobThatHasNotStartedLeavesAFailingGPU(t *testing.T) {
+	w := worldOfG1(t, 2)
+	id := w.submit("job", 1, "1", func(s *workload.Spec) { s.Limits.Attempts = 1 })
+	first := w.step().Starts[0].Devices[0].Device
+	w.judge(first, sick(workload.Failing))
+	w.run()
+	w.run()
+	w.wantPhase(workload.Active, id)
+	if a, _ := w.s.Jobs.At(id).Current(); a.Devices[0] == first {
+		t.Errorf("got %s, want the other GPU", first)
+	}
+}
