@@ -18,7 +18,11 @@ var (
 
 // TestProgram implements device.ComputeTester.
 func (d *Driver) TestProgram(test device.Test) (argv, env []string) {
-	return append(slices.Clone(d.config.Helper), string(test)), d.config.Env
+	env = d.config.Env
+	if path := os.Getenv("LD_LIBRARY_PATH"); path != "" && env == nil && test == device.TestListing { // It must ask the agent's library.
+		env = []string{"LD_LIBRARY_PATH=" + path}
+	}
+	return append(slices.Clone(d.config.Helper), string(test)), env
 }
 
 // recording is all that the driver learns of a machine when it looks once.

@@ -285,13 +285,14 @@ func (r *Round) addPaced(p *state.Plan) {
 			first := b.inventory.firsts[i]
 			now := &b.inventory.states[first].Work
 			key := order{priceKey{b.inventory.units[first].class, e.claim.bid, e.flex}, now.Rate, now.PowerCap}
-			if key == last || correct[key] {
+			recovered := b.inventory.states[first].Reason.Code == workload.CodeUnhealthy
+			if !recovered && (key == last || correct[key]) {
 				last = key
 				continue
 			}
 			d, o := b.inventory.states[i], b.offering.offers[current].in(b.inventory.units[i].class)
 			priced := !b.View.Has(state.FeatureRecharges) || d.Work.Rate == b.View.Charge(*d, key.bid)
-			if priced && d.Work.PowerCap == int64(b.paces.step(o.class, o.flex).Cap) {
+			if !recovered && priced && d.Work.PowerCap == int64(b.paces.step(o.class, o.flex).Cap) {
 				correct[key] = true
 				continue
 			}

@@ -29,7 +29,7 @@ func (s *inventory) alike(sites *sites, i, j int) bool {
 	u, v := &s.units[i], &s.units[j]
 	if a.Assigned.Kind == workload.Training && b.Assigned.Kind == workload.Training {
 		sameLimit := a.Work.PowerCap == 0 || a.Assigned.Job == b.Assigned.Job // The job says what its limit stands for.
-		return u.class == v.class && a.Work == b.Work && sameLimit && (a.Draw > 0) == (b.Draw > 0)
+		return u.class == v.class && a.Work == b.Work && sameLimit && (a.Draw > 0) == (b.Draw > 0) && a.Reason.Code == b.Reason.Code
 	}
 	return u.class == v.class && u.remeasured == v.remeasured && u.menu.key == v.menu.key &&
 		a.Assigned == b.Assigned && a.Work == b.Work && a.Intended == b.Intended && !tellsOtherwise(a.Reason, b.Reason) && sameDwell(a, b) &&

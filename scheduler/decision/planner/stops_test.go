@@ -351,3 +351,15 @@ func TestAJobThatHasNotStartedLeavesAFailingGPU(t *testing.T) {
 		t.Errorf("got %s, want the other GPU", first)
 	}
 }
+
+func TestARunningJobOutlastsASilentDriverAndGetsItsReasonBack(t *testing.T) {
+	w := worldOfG1(t, 2)
+	id := w.submit("job", 2, "1")
+	w.run()
+	for _, health := range []workload.Health{workload.Failing, workload.Healthy} {
+		w.judge("n1/1", sick(health))
+		w.run()
+	}
+	expect.Equal(t, "attempts", len(w.s.Jobs.At(id).Attempts), 1)
+	expect.Equal(t, "reason", w.s.Devices.At("n1/1").Reason.Code, workload.CodeJob)
+}
