@@ -57,8 +57,7 @@ type Config struct {
 	StopWorkloadsOnExit bool
 	Contain             string // see runner.Config
 	// HotGPU and HotASIC are the temperatures, in milli-degrees, at which a device
-	// is cut off without asking anybody; default 95 and 105 degrees, negative =
-	// never.
+	// is cut off without asking anybody; 0 = by its kind and make, negative = never.
 	HotGPU, HotASIC int64
 	// NodePower says what the node draws besides its devices, and how that is measured.
 	NodePower telemetry.NodePower

@@ -171,6 +171,8 @@ type Sample struct {
 	Rated   int64  `json:"-"`
 	// BoardFault names the dead, missing or weak hash boards of a machine that hashes. It stays on the node.
 	BoardFault string `json:"-"`
+	// FanFault names the stopped fans of a machine that is awake and does not hash. It stays on the node.
+	FanFault string `json:"-"`
 	// Verdict is empty if the device should not mine, and from older agents.
 	Verdict Verdict `json:"verdict,omitempty"`
 	// Hot says that the device is near its temperature limit, or was stopped at it.

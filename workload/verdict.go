@@ -22,6 +22,7 @@ const (
 	FaultNoReading = "no-reading"
 	FaultLow       = "miner-low"
 	FaultBoard     = "hash-board"
+	FaultFan       = "fan"
 	FaultRejected  = "shares-rejected"
 	FaultStale     = "shares-stale"
 	FaultPoolDown  = "pool-down"

@@ -1,8 +1,10 @@
 package supervise
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/health"
@@ -26,6 +28,30 @@ const (
 	frozenAfter = 30 * time.Minute
 )
 
+// hotByMake holds the limits of the ASICs whose chips work above hotASIC, by the start of the model's name.
+// docs/reference/mining.md gives the sources.
+var hotByMake = []struct {
+	prefix string
+	milliC int64
+}{
+	{"Whatsminer ", 115_000},
+	{"Antminer S9", 115_000},
+	{"Antminer T9", 115_000},
+}
+
+// heatLimit returns the temperature at which the node cuts a device off. The operator's limit goes before the make's.
+func (s *Supervisor) heatLimit(d *workload.Device) int64 {
+	if d.Kind != workload.ASIC {
+		return cmp.Or(s.rules.HotGPU, hotGPU)
+	}
+	for _, limit := range hotByMake {
+		if strings.HasPrefix(string(d.Model), limit.prefix) {
+			return cmp.Or(s.rules.HotASIC, limit.milliC)
+		}
+	}
+	return cmp.Or(s.rules.HotASIC, hotASIC)
+}
+
 // heat is the thermal state of one device.
 type heat struct {
 	milliC int64 // This is the last reading.
@@ -43,10 +69,7 @@ type heat struct {
 
 // checkHeat applies the node's limit and the policy's. It reports whether the device is to be marked as hot.
 func (s *Supervisor) checkHeat(w *watch, in *Input, now reconcile.Now, boot workload.BootID) bool {
-	h, limit := &w.heat, s.rules.HotGPU
-	if in.Device.Kind == workload.ASIC {
-		limit = s.rules.HotASIC
-	}
+	h, limit := &w.heat, s.heatLimit(&in.Device)
 	milliC := in.Sample.MilliC
 	stopped := (h.paused || s.isCut(w)) && w.run.ID == ""
 	frozen := h.frozen.update(now.Boot, milliC == h.milliC && (stopped || (h.frozen.running && in.Sample.Hashrate == 0))) >= frozenAfter

@@ -124,7 +124,7 @@ func (s *Supervisor) minerRemedy(w *watch) (next remedy, helps bool) {
 func (w *watch) machineRemedy() (next remedy, helps bool) {
 	r := &w.recovery
 	switch w.finding.code {
-	case workload.FaultPoolDown:
+	case workload.FaultPoolDown, workload.FaultFan:
 		return next, false
 	case workload.FaultRejected, workload.FaultStale: // Firmware does not leave a pool that still answers.
 		return remedy{after: doubled(max(refusalWait, 5*w.warmup()), 2*r.tries), pool: reconcile.NextPool}, len(w.run.Mine.Endpoints) > 1

@@ -25,7 +25,7 @@ import (
 
 // Rules are a node's limits. A zero takes the default.
 type Rules struct {
-	// HotGPU and HotASIC cut a device off, in milli-degrees; by default at 95 and 105 °C. A negative limit never does.
+	// HotGPU and HotASIC cut a device off, in milli-degrees; by default as heatLimit says. A negative limit never does.
 	HotGPU, HotASIC int64
 	// Settle is how long a sign must last until it becomes a verdict; by default 40 s. A miner's waits are multiples of it.
 	Settle time.Duration
@@ -97,9 +97,10 @@ type watch struct {
 	run   reconcile.Run // It is zero while nothing runs.
 	heat  heat
 
-	sampled  bool            // An earlier round had this device.
-	previous workload.Sample // This is the result of that round.
-	claimed  bool            // The driver reported a hashrate then, believable or not.
+	sampled  bool             // An earlier round had this device.
+	previous workload.Sample  // This is the result of that round.
+	claimed  bool             // The driver reported a hashrate then, believable or not.
+	stopped  workload.Instant // It has shown no work since then, through all restarts; by the real clock.
 	start    start
 	level    level
 	finding  finding
@@ -108,8 +109,6 @@ type watch struct {
 
 // New returns a Supervisor that keeps its lasting state in memory.
 func New(rules Rules, memory *Memory) *Supervisor {
-	rules.HotGPU = cmp.Or(rules.HotGPU, hotGPU)
-	rules.HotASIC = cmp.Or(rules.HotASIC, hotASIC)
 	rules.Settle = cmp.Or(rules.Settle, 40*time.Second)
 	rules.ReturnAfter = cmp.Or(rules.ReturnAfter, 10*time.Minute)
 	memory.dropOldWarnings()

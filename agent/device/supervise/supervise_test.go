@@ -311,3 +311,34 @@ func TestAPersonsRebootIsAStart(t *testing.T) {
 	expect.Equal(t, "verdict", n.sample.Verdict, workload.VerdictStarting)
 	expect.Equal(t, "fault", n.fault(), "")
 }
+
+func TestHeatLimitsFollowTheMake(t *testing.T) {
+	for name, c := range map[string]struct {
+		model         workload.ModelName
+		flag, celsius int64
+		cut           bool
+	}{
+		"a warm Whatsminer":    {"Whatsminer M30S", 0, 106, false},
+		"a hot Whatsminer":     {"Whatsminer M30S", 0, 115, true},
+		"the operator's limit": {"Whatsminer M30S", 105_000, 106, true},
+		"no limit":             {"Whatsminer M30S", -1, 120, false},
+		"an S9":                {"Antminer S9i", 0, 106, false},
+		"an S19":               {"Antminer S19", 0, 106, true},
+	} {
+		n := asic()
+		n.rules.HotASIC, n.devices[0].Model = c.flag, c.model
+		expect.Equal(t, name+" is cut off", n.play(4*time.Minute, celsius(c.celsius)).cut, c.cut)
+	}
+}
+
+func TestAStopKeepsItsOwnTimeThroughRestarts(t *testing.T) {
+	n := asic().play(20*time.Minute).play(20*time.Minute, deadBoard)
+	for range 2 {
+		stopped, starts := workload.Instant((n.now + tick).Milliseconds()), n.starts
+		n.until(func() bool { return n.starts > starts }, zeroRate)
+		n.step(zeroRate)
+		n.until(func() bool { return n.sample.Verdict.Faulty() }, zeroRate)
+		expect.Equal(t, "since", n.sample.Shortfall.Since, stopped)
+		n.play(time.Hour)
+	}
+}

@@ -72,6 +72,9 @@ func (s *Supervisor) judge(w *watch, in *Input, now time.Duration, awakeAsFound 
 	unsteered := w.run.ID == "" && in.Device.Kind == workload.ASIC && !in.Device.Sim
 	machine := unsteered || mining.ControlsDevice(*e.order)
 	e.merge(in, machine)
+	if w.finding.good || w.finding.verdict == workload.VerdictLow || (w.order.Mine == nil && !w.start.active) {
+		w.stopped = 0
+	}
 	mines := w.run.Mine != nil && w.run.Phase == reconcile.RunRunning
 	worksAlone := unsteered && (e.rate > 0 || (awakeAsFound && w.start.active && w.start.run == ""))
 	if !mines && !worksAlone {
@@ -201,6 +204,9 @@ func (s *Supervisor) find(w *watch, in *Input, e *evidence) finding {
 	if starting && st.machine && !s.unreachable(w) {
 		noPool = false // A booting machine lists its pools as dead.
 	}
+	if e.sample.FanFault != "" && !s.unreachable(w) {
+		noPool = false // Firmware that stops for a fan also leaves its pools.
+	}
 	if st.noPool.running && !noPool {
 		st.shares, overdue = shares{}, finding{} // No share was due meanwhile.
 	}
@@ -271,6 +277,8 @@ func (s *Supervisor) findNoPool(w *watch, e *evidence, lasted time.Duration, sta
 func describeStall(e *evidence, hashed bool) finding {
 	f := finding{verdict: workload.VerdictNothing, code: workload.FaultHung}
 	switch {
+	case e.sample.FanFault != "":
+		f.code, f.text = workload.FaultFan, e.sample.FanFault
 	case e.rate < 0 && !e.idle:
 		return finding{verdict: workload.VerdictUnknown, code: workload.FaultNoReading, text: "its mining program reports no hashrate", loaded: e.loaded}
 	case !hashed:
@@ -293,7 +301,7 @@ func (w *watch) stall(e *evidence, f finding, since time.Duration) finding {
 		e.sample.Hashrate = 0
 	}
 	usual := cmp.Or(w.level.best, e.order.Hashrate)
-	from := cmp.Or(w.previous.Shortfall.Since, max(e.sample.At.Add(since-e.now), 1))
-	e.sample.Shortfall = workload.Shortfall{Usual: usual, Missing: usual, Since: from}
+	w.stopped = cmp.Or(w.stopped, max(e.sample.At.Add(since-e.now), 1))
+	e.sample.Shortfall = workload.Shortfall{Usual: usual, Missing: usual, Since: w.stopped}
 	return f
 }

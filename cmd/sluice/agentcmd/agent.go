@@ -61,7 +61,10 @@ func Command(a *command.App) *cobra.Command {
 			if hotGPU < 0 || hotASIC < 0 {
 				return cli.Usagef("--hot-gpu and --hot-asic must be positive degrees Celsius, or 0 for no limit")
 			}
-			conf.HotGPU, conf.HotASIC = temperatureLimit(hotGPU), temperatureLimit(hotASIC)
+			conf.HotGPU = temperatureLimit(hotGPU)
+			if cmd.Flags().Changed("hot-asic") {
+				conf.HotASIC = temperatureLimit(hotASIC)
+			}
 			if conf.PayoutKey != "" && conf.PayoutKey != payouts.NoPayoutKey {
 				if err := payout.CheckKey(conf.PayoutKey); err != nil {
 					return &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--payout-key: %w", err).Hint("%s", workload.NextOf(err))}
@@ -125,7 +128,7 @@ func Command(a *command.App) *cobra.Command {
 	reach.Add(cmd)
 	f.StringArrayVar(&serialPorts, "serial", nil, "port with hashing chips, as PATH[,model=bm1370][,chips=4]; repeat for more. USB miners are found automatically")
 	f.Int64Var(&hotGPU, "hot-gpu", 95, "degrees Celsius at which the agent stops all work of a GPU, jobs included, even without a leader; 0 = never. DeviceProfile.hottest stops only mining")
-	f.Int64Var(&hotASIC, "hot-asic", 105, "degrees Celsius at which the agent stops an ASIC, even without a leader; 0 = never")
+	f.Int64Var(&hotASIC, "hot-asic", 0, "degrees Celsius at which the agent stops an ASIC, even without a leader; 0 = never; unset = by make")
 	command.DurationVar(f, &conf.KeepLogs, "keep-logs", runner.DefaultKeepEnded, "how long to keep the logs and default working directories of ended jobs")
 	f.StringVar(&conf.PayoutKey, "payout-key", "", "public key that signs the miners' wallets; empty = the first key that a plan names, none = no signatures")
 	f.BoolVar(&conf.OwnAccounts, "own-accounts", true, "if the agent is root, give separate Linux accounts to miners and to jobs that name no user")

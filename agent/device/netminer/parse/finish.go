@@ -285,7 +285,7 @@ func (b *reportBuilder) validateFans() {
 	default:
 		// A stopped fan looks like an empty slot, so its position is unknown and it is named "stopped N".
 		for i := turning; i < b.expectedFans; i++ {
-			b.Fans = append(b.Fans, Fan{Name: "stopped " + strconv.FormatInt(i-turning+1, 10), RPM: 0, Percent: -1})
+			b.Fans = append(b.Fans, Fan{Name: unplacedFan + strconv.FormatInt(i-turning+1, 10), RPM: 0, Percent: -1})
 		}
 		if b.expectedFans > turning {
 			b.warn("fan_num", strconv.FormatInt(b.expectedFans, 10), "%d of %d fans turn", turning, b.expectedFans)
