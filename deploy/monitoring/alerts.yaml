@@ -136,12 +136,12 @@ groups:
           description: 'A cap, a calendar or a call of the grid is not kept. The page Incidents names the place and the devices.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/power/curtailment.md#curtail-now
       - alert: SluiceDisobedientDevices
-        expr: 'max(last_over_time(sluice_incidents{kind="does-not-obey"}[1m])) > 0'
+        expr: 'max(last_over_time(sluice_incidents{kind="does-not-obey",severity="critical"}[1m])) > 0'
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: 'Devices work against orders'
-          description: 'They draw {{ with query "sum(sluice_power_defied_watts)" }}{{ . | first | value }}{{ end }} W that were to be off.'
+          summary: 'Devices work against orders, or many do not answer'
+          description: 'They draw {{ with query "sum(sluice_power_defied_watts)" }}{{ . | first | value }}{{ end }} W that Sluice cannot switch off.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#what-is-broken-now
       - alert: SluicePayout
         expr: 'max(last_over_time(sluice_incidents{kind="payout"}[1m])) > 0'
@@ -223,13 +223,21 @@ groups:
           description: 'With so many at once, suspect the network or the power of a hall.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-node-is-silent
       - alert: SluiceDevicesFailing
-        expr: 'max by (kind) (last_over_time(sluice_incidents{kind=~"crash-loop|pool-down|miner-missing|login-refused|refuses-orders|failing"}[1m])) > 0'
+        expr: 'max by (kind) (last_over_time(sluice_incidents{kind=~"crash-loop|pool-down|miner-missing|login-refused|refuses-orders|failing|does-not-obey"}[1m])) > 0'
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: 'Devices earn nothing: {{ $labels.kind }}'
           description: '`sluice incident list` has the reason, the cost an hour and the command that helps.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#devices-do-not-mine
+      - alert: SluiceLargeLoss
+        expr: 'max by (kind) (last_over_time(sluice_incidents{severity="critical",kind=~"crash-loop|pool-down|miner-missing|login-refused|refuses-orders|quarantined|failing|degraded|offline"}[1m])) > 0'
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'A site loses a tenth of its revenue or more: {{ $labels.kind }}'
+          description: '`sluice incident list` names the racks and the cause.'
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#what-is-broken-now
       - alert: SluiceDevicesHeldBack
         expr: 'sum(last_over_time(sluice_devices{use="quarantined"}[1m])) / sum(last_over_time(sluice_devices[1m])) > 0.05'
         for: 15m

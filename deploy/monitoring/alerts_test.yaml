@@ -158,6 +158,15 @@ tests:
       - expr: 'ALERTS{alertname="SluiceDisobedientDevices",alertstate="firing"}'
         eval_time: 15m
         exp_samples: [{labels: 'ALERTS{alertname="SluiceDisobedientDevices",alertstate="firing",severity="critical"}', value: 1}]
+  - name: SluiceLargeLoss
+    interval: 1m
+    input_series:
+      - {series: 'sluice_incidents{kind="pool-down",severity="critical",instance="s1"}', values: '0x5 1x20'}
+      - {series: 'sluice_incidents{kind="does-not-obey",severity="warning",instance="s1"}', values: '0x5 1x20'}
+    promql_expr_test:
+      - expr: 'ALERTS{alertname=~"SluiceLargeLoss|SluiceDisobedientDevices",alertstate="firing"}'
+        eval_time: 15m
+        exp_samples: [{labels: 'ALERTS{alertname="SluiceLargeLoss",alertstate="firing",kind="pool-down",severity="critical"}', value: 1}]
   - name: SluicePayout
     interval: 1m
     input_series:

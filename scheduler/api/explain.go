@@ -62,6 +62,8 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 		x.DecidedBy(stakes[0].Target)
 	}
 	f := o.fleet(v)
+	booked := f.money()[d.ID]
+	x.CompareWithBooks(d, booked.Revenue-booked.Energy)
 	now, _ := o.clock(v)
 	m := &sluicev1.GpuExplanation{Targets: stakesOf(stakes), Gpu: f.gpu(d), Plan: summary(v, o.core.Round()), Currency: f.currency,
 		Now: breakdown(x, x.Now), ParksBelowGrossMicroPerHour: int64(max(x.ParksBelow, -1)), ParksAboveEnergyMicroPerKwh: max(x.ParksAbove, -1),
@@ -164,6 +166,9 @@ func doesSentence(d state.Device, x explain.DeviceExplanation, now workload.Inst
 		return fmt.Sprintf("%s mines %s to measure what it earns.", d.ID, d.Assigned.Option)
 	case d.Assigned.Kind == workload.Mining && d.Reason.Code == workload.CodeNoPrice:
 		return fmt.Sprintf("%s mines %s, and its net is unknown.", d.ID, d.Assigned.Option)
+	case x.Delivered != nil:
+		return fmt.Sprintf("%s mines %s at %s and nets %s. The plan counts on %s, which %s.", d.ID, d.Assigned.Option,
+			workload.FormatHashrate(x.Delivered.Hashrate), workload.RateInWords(x.Delivered.Net, currency), workload.FormatHashrate(x.Now.Hashrate), nets)
 	case d.Assigned.Kind == workload.Mining:
 		return fmt.Sprintf("%s mines %s and %s.", d.ID, d.Assigned.Option, nets)
 	case d.Assigned.Kind == workload.Training:

@@ -21,7 +21,9 @@ func troubleOf(g *sluicev1.Gpu) string {
 		return g.Failure.GetText()
 	case verdict == workload.VerdictLow && g.UsualHashrate > 0:
 		return withDetail("below its usual "+workload.FormatHashrate(g.UsualHashrate), cmp.Or(g.Seen, g.Note))
-	case g.Seen != "" && !yielded:
+	case g.HealthCode == workload.FaultFan && g.Defies == nil:
+		return g.Note
+	case g.Seen != "" && !yielded && (g.Foreign == "" || g.Health == string(workload.Healthy)): // A fault goes before the work of others.
 		return withDetail(g.Seen, g.Defies.GetText())
 	case use == workload.Mining && verdict == workload.VerdictNoPool:
 		return "no pool"

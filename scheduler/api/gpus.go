@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/metering"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/parts/rounds"
+	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -30,6 +31,7 @@ type fleet struct {
 	// These are computed at their first call.
 	money    func() map[workload.DeviceID]metering.Money
 	decision func() rounds.Info
+	losses   func() map[workload.DeviceID]workload.Rate
 }
 
 // way is an option of a model.
@@ -43,7 +45,8 @@ type way struct {
 
 func (o *operator) fleet(v *state.View) *fleet {
 	return &fleet{Snapshot: metering.NewSnapshot(v, o.core), o: o, currency: v.Policy.Cluster().Currency,
-		money: sync.OnceValue(func() map[workload.DeviceID]metering.Money { return metering.FleetMoney(o.core) }),
+		money:  sync.OnceValue(func() map[workload.DeviceID]metering.Money { return metering.FleetMoney(o.core) }),
+		losses: sync.OnceValue(func() map[workload.DeviceID]workload.Rate { return o.deviceLosses(v) }),
 		// A follower must decide for itself to know the decision.
 		decision: sync.OnceValue(func() rounds.Info { return o.decisions.get("", o.core.Round) })}
 }
@@ -97,6 +100,11 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 	case workload.Training:
 		g.Job = use.Job.String()
 	}
+	if g.Seen != "" || (incident.Suspect(&d) && d.Use.Kind != workload.Unknown) {
+		if loss, faulty := f.losses()[d.ID]; faulty {
+			g.LossPerHour = int64(max(loss, 0))
+		}
+	}
 	f.addFailure(g, d)
 	g.Trouble = troubleOf(g)
 	return g
@@ -121,16 +129,14 @@ func (f *fleet) option(d state.Device) market.Option {
 	return o
 }
 
-// addLoss prices what a device mines less than usual: the revenue after fees, at the price now.
+// addLoss prices what a device mines less than usual, which may be too little for an incident.
 // Without a price the loss stays 0, and the rates still name the device.
 func (f *fleet) addLoss(g *sluicev1.Gpu, d state.Device, o market.Option, short workload.Shortfall) {
 	if short.Missing == 0 || d.Use.Kind != workload.Mining || o.Hashrate == 0 {
 		return
 	}
 	g.UsualHashrate, g.LowSinceMs = short.Usual, int64(short.Since)
-	if yield := f.View.Book.Yields[o.Coin]; yield.Known {
-		g.LossPerHour = int64(yield.Now.Gross(workload.MulDiv(short.Missing, o.Hash, o.Hashrate, workload.Down)))
-	}
+	g.LossPerHour = int64(max(incident.MissedRevenue(f.View, o, short.Missing), 0))
 }
 
 func (o *operator) ListGpus(_ context.Context, req *sluicev1.ListGpusRequest) (*sluicev1.ListGpusResponse, error) {

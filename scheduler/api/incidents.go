@@ -38,22 +38,42 @@ func (o *operator) findIncidents(ctx context.Context, v *state.View) []incident.
 	return incident.WithLogState(o.incidents.get("", list), v)
 }
 
-// facts gathers the input of package incident.
-func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
+// deviceLosses returns what the incidents say that each faulty device loses.
+func (o *operator) deviceLosses(v *state.View) map[workload.DeviceID]workload.Rate {
+	find := func() map[workload.DeviceID]workload.Rate {
+		return incident.Losses(o.deviceFacts(o.fleet(v), o.core.Draws.Summary(v)))
+	}
+	if v.Devices.Len() < metering.LargeFleet {
+		return find()
+	}
+	return o.losses.get("", find)
+}
+
+// deviceFacts gathers what package incident needs to judge devices.
+func (o *operator) deviceFacts(f *fleet, sums *metering.Summary) incident.Facts {
+	v := f.View
 	now, wall := o.clock(v)
 	_, speed := o.core.Market()
-	f, sums := o.fleet(v), o.core.Draws.Summary(v)
-	facts := incident.Facts{View: v, Now: now, Wall: wall, Speed: speed, Feeds: o.feedErrors(ctx), Suspects: sums.Suspects,
+	facts := incident.Facts{View: v, Now: now, Wall: wall, Speed: speed, Suspects: sums.Suspects,
 		Money: func(id workload.DeviceID) (revenue, energy workload.Rate) {
 			return f.money()[id].Revenue, f.money()[id].Energy
 		},
 		Seen:   func(d state.Device) string { return f.Mismatch(&d, f.Sample(&d)) },
 		Sample: func(d state.Device) workload.Sample { return f.Sample(&d) },
-		Draws:  o.core.Draws.Overdrawn(sums, now, speed),
 	}
 	if incident.NeedsEnds(v) {
 		facts.Ends = o.countMinerExits(now - workload.Instant(incident.EndsWithin*speed))
 	}
+	return facts
+}
+
+// facts gathers the input of package incident.
+func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
+	f, sums := o.fleet(v), o.core.Draws.Summary(v)
+	facts := o.deviceFacts(f, sums)
+	now, wall := facts.Now, facts.Wall
+	facts.Feeds = o.feedErrors(ctx)
+	facts.Draws = o.core.Draws.Overdrawn(sums, now, facts.Speed)
 	facts.Store, _, facts.Invalid = o.core.PolicyState()
 	if r := o.core.Round().Round; r != nil {
 		for _, t := range withCosts(r.Targets(), v) {
@@ -201,20 +221,26 @@ func (o *operator) takeIncident(ctx context.Context, taken state.IncidentTaken, 
 	if err != nil {
 		return nil, err
 	}
-	at := slices.IndexFunc(now.GetIncidents(), func(m *sluicev1.Incident) bool { return m.GetKey() == taken.Key })
-	if at < 0 {
+	meant := slices.DeleteFunc(now.GetIncidents(), func(m *sluicev1.Incident) bool { return !incident.Selects(taken.Key, m.GetKey()) })
+	if len(meant) == 0 {
 		return nil, workload.Errorf(workload.NotFound, "there is no incident %.200q", taken.Key).Hint("it may be over: sluice incident list")
 	}
-	m := now.GetIncidents()[at]
-	if caller := identity.CallerFrom(ctx); !caller.Operates(workload.SiteName(m.GetSite())) {
-		return nil, workload.Errorf(workload.Denied, "%s may not take care of %s: it is not limited to a site that they operate", caller.Actor(), taken.Key)
+	for _, m := range meant {
+		if caller := identity.CallerFrom(ctx); !caller.Operates(workload.SiteName(m.GetSite())) {
+			return nil, workload.Errorf(workload.Denied, "%s may not take care of %s: it is not limited to a site that they operate", caller.Actor(), taken.Key)
+		}
+		one, request := taken, id
+		one.Key = m.GetKey()
+		if request != "" { // The log applies one command for each request.
+			request += strings.TrimPrefix(one.Key, taken.Key)
+		}
+		if _, _, err := o.commit(ctx, state.Command{Request: request, Taken: &one}); err != nil {
+			return nil, err
+		}
+		logged, _ := o.core.View().Incident(one.Key)
+		addOwner(m, logged)
 	}
-	if _, _, err := o.commit(ctx, state.Command{Request: id, Taken: &taken}); err != nil {
-		return nil, err
-	}
-	logged, _ := o.core.View().Incident(taken.Key)
-	addOwner(m, logged)
-	return m, nil
+	return meant[0], nil
 }
 
 func (o *operator) GetCaller(ctx context.Context, _ *sluicev1.GetCallerRequest) (*sluicev1.Caller, error) {

@@ -35,6 +35,7 @@ type operator struct {
 	pasts     cache[*fleetPast]
 	decisions cache[rounds.Info]
 	incidents cache[[]incident.Incident]
+	losses    cache[map[workload.DeviceID]workload.Rate]
 }
 
 var _ Operator = (*operator)(nil)
@@ -50,7 +51,8 @@ type Operator interface {
 // text and next step.
 func NewOperator(core Core, log *slog.Logger) Operator {
 	return &operator{core: core, log: log, policies: change.Store{Cluster: core, Logger: log}, pasts: cache[*fleetPast]{staleFor: pastLate},
-		incidents: cache[[]incident.Incident]{maxTTL: incidentsTTL}}
+		incidents: cache[[]incident.Incident]{maxTTL: incidentsTTL},
+		losses:    cache[map[workload.DeviceID]workload.Rate]{maxTTL: incidentsTTL}}
 }
 
 const maxRequestID = part.MaxRequestID

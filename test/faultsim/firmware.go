@@ -128,6 +128,8 @@ func (m *machine) addDetails(s *workload.Sample) {
 	}
 	switch {
 	case order == nil:
+	case m.lacksFan:
+		s.FanFault = "fan 1 stands still"
 	case m.hung && m.kind == workload.GPU: // Its miner repeats the last rate.
 		s.Hashrate, s.Utilisation = int64(m.steady(order.Algorithm).rate*1000), 0
 	case m.kind == workload.ASIC && s.Hashrate > 0:

@@ -19,6 +19,9 @@ func (w *world) checkIncidents() {
 	open := w.leader.operator.Incidents(asAdmin)
 	for _, i := range open {
 		w.cover["incident: "+string(i.Kind)] = 1
+		if w.wakesForOneMachine(i) {
+			w.doubt(ruleFalseAlarm, i.Key+" is critical", alarmTimeout, "says %q, want a warning", i.Text)
+		}
 		if !w.hasCause(i) {
 			w.doubt(ruleFalseAlarm, i.Key, alarmTimeout, "says %q, want no incident", i.Text)
 		}
@@ -65,6 +68,15 @@ func (w *world) checkIncidents() {
 			})
 		}
 	}
+}
+
+// wakesForOneMachine reports whether an incident is critical for the only machine that does not answer, though it may mine.
+func (w *world) wakesForOneMachine(i incident.Incident) bool {
+	if i.Cause != string(workload.NoAnswer) || i.Severity() != incident.SeverityCritical {
+		return false
+	}
+	silent := slices.DeleteFunc(slices.Clone(w.machines()), func(m *machine) bool { return m.record().Defies.Cause != workload.NoAnswer })
+	return len(silent) == 1 && silent[0].record().Assigned.Kind == workload.Mining
 }
 
 // unenforcedBans names the bans for a territory, as long as some site does not say where it lies.

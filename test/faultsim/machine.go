@@ -74,6 +74,8 @@ type machine struct {
 	weak, unplugged, offline bool
 	// A hung machine hashes nothing until its next start. Without a board, it has two thirds of its rate.
 	hung, lacksBoard bool
+	// The firmware keeps the boards of a machine off while it lacks a fan.
+	lacksFan bool
 	// A machine that crawls has a twentieth of its rate at full draw, until its next start.
 	crawls bool
 	// level is the share of its rate and draw that its power mode gives. 0 is the normal mode, of which it says nothing.
@@ -167,7 +169,7 @@ func (m *machine) does() mode {
 		return mode{0, m.idle}
 	case m.hung && m.kind == workload.GPU:
 		return mode{0, m.idle}
-	case m.starves(), m.hung, m.tripped():
+	case m.starves(), m.hung, m.lacksFan, m.tripped():
 		return mode{0, 4 * m.idle}
 	case m.warming():
 		return mode{0, m.steady(order.Algorithm).watts / 2}

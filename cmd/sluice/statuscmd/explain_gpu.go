@@ -84,10 +84,11 @@ func whyNot(alt *sluicev1.Alternative, cur string) string {
 
 func addDeviceLines(a *command.App, l *output.Lines, e *sluicev1.GpuExplanation) {
 	g := e.GetGpu()
-	text := output.WithObserved(describeUse(g.GetUse(), cmp.Or(g.GetOption(), g.GetCoin()), g.GetJob()), g.GetSeen())
+	text := describeUse(g.GetUse(), cmp.Or(g.GetOption(), g.GetCoin()), g.GetJob())
 	if g.GetSinceMs() != 0 {
 		text += fmt.Sprintf(" since %s (%s)", a.ShortTime(g.GetSinceMs(), e.GetMarketMs()), display.Duration(max(0, e.GetMarketMs()-g.GetSinceMs())))
 	}
+	text = output.WithObserved(text, g.GetSeen())
 	if g.GetSim() {
 		text += "  sim"
 	}
@@ -95,7 +96,9 @@ func addDeviceLines(a *command.App, l *output.Lines, e *sluicev1.GpuExplanation)
 	if card := g.GetCard(); card != nil {
 		l.Add("card", "index %d, bus %s, serial %s", card.GetIndex(), card.GetBusId(), display.OrUnknown(card.GetSerial()))
 	}
-	if g.GetVerdict() != "" {
+	if g.GetVerdict() != "" && g.GetLowSinceMs() != 0 {
+		l.Add("verdict", "%s since %s", g.GetVerdict(), a.Time(g.GetLowSinceMs()))
+	} else if g.GetVerdict() != "" {
 		l.Add("verdict", "%s", g.GetVerdict())
 	}
 	if g.GetHot() && g.GetTemperatureMilliC() > 0 {
@@ -137,9 +140,13 @@ func addMoneyLines(l *output.Lines, e *sluicev1.GpuExplanation) {
 		if figures := describeHashrateAndPower(now); figures != "" && !g.GetSim() && !stalls {
 			l.Add("figures", "%s", figures)
 		}
-		if booked := g.GetMoneyPerHour().GetNet(); (g.GetSeen() != "" || verdict.Faulty()) && booked != net {
+		assumed := verdict != "" && !now.GetHashrateMeasured() && !g.GetSim()
+		if booked := g.GetMoneyPerHour().GetNet(); (g.GetSeen() != "" || verdict.Faulty() || assumed) && booked != net {
 			l.Add("booked", "%s now", display.PerHour(booked, cur))
 		}
+	}
+	if g.GetLossPerHour() > 0 {
+		l.Add("loss", "%s of revenue", display.PerHour(g.GetLossPerHour(), cur))
 	}
 	if e.GetEnergyAssumed() {
 		l.Add("energy", "price not known: %s is assumed, the highest of the last day; running work goes on for a day", display.PerKWh(e.GetNow().GetEnergyMicroPerKwh(), cur))

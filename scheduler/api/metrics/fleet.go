@@ -121,17 +121,18 @@ func collectOverrides(gauge gaugeFunc, v *state.View, now workload.Instant) {
 }
 
 func (m *Metrics) collectIncidents(ctx context.Context, gauge gaugeFunc) {
-	count, harmless := map[incident.Kind]int{}, 0
-	for _, i := range m.conf.Incidents(ctx) {
-		if i.Harmless {
-			harmless++
-		} else {
-			count[i.Kind]++
-		}
+	type series struct {
+		kind     incident.Kind
+		severity string
 	}
-	gauge(incidentsDesc, float64(harmless), string(incident.Foreign), incident.SeverityInfo)
+	count := map[series]int{}
+	for _, i := range m.conf.Incidents(ctx) {
+		count[series{i.Kind, i.Severity()}]++
+	}
 	for _, k := range incident.Kinds {
-		gauge(incidentsDesc, float64(count[k]), string(k), incident.Incident{Kind: k}.Severity())
+		for _, severity := range k.Severities() {
+			gauge(incidentsDesc, float64(count[series{k, severity}]), string(k), severity)
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package alarms
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -137,13 +138,19 @@ func (s *Service) activeNotices(ctx context.Context, v *state.View) (out []notif
 
 func incidentNotice(i incident.Incident) notify.Notice {
 	n := notify.Notice{Key: "incident/" + i.Key, About: notify.Warning, Title: i.What + ": " + string(i.Kind), Text: i.Text, Next: i.Next, By: i.Log.Owner}
-	if i.Kind.Critical() {
+	if i.Severity() == incident.SeverityCritical {
 		n.About = notify.Critical
 	}
 	if i.Step.Command != "" {
 		n.Next = i.Step.Command
 	}
 	return n
+}
+
+// gradedByLoss reports whether a notice's severity may change. A route for warnings then hears of it at any severity.
+func gradedByLoss(key string) bool {
+	kind, _, _ := strings.Cut(strings.TrimPrefix(key, "incident/"), "/")
+	return incident.Kind(kind).GradedByLoss()
 }
 
 // orderNotice returns the notice for an override that caps power or freezes decisions.

@@ -137,3 +137,18 @@ func TestBeforeTheRaise(t *testing.T) {
 	o.box.assumeSent(o.st.View(), o.standing, o.wall)
 	o.pass(time.Minute, "b; c")
 }
+
+func TestAGrowingLossIsSentAgainAndItsEndReachesEveryRoute(t *testing.T) {
+	const name = "failing/n1"
+	for about, first := range map[notify.Category][]string{notify.Warning: {name}, notify.Critical: nil} {
+		o := newOffice(t, about)
+		o.standing = []notify.Notice{matter(name, notify.Warning)}
+		o.pass(time.Minute, first...)
+		o.standing[0].About = notify.Critical
+		o.pass(time.Minute, name)
+		o.standing[0].About = notify.Warning
+		o.pass(2 * time.Hour)
+		o.standing = nil
+		o.pass(time.Minute, "over "+name)
+	}
+}

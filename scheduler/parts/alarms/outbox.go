@@ -104,17 +104,22 @@ func (o *outbox) observe(standing []notify.Notice, wall workload.Instant) {
 	o.syncOwners(standing, wall)
 	o.now = make(map[string]notify.Notice, len(standing))
 	for _, n := range standing {
+		m, known := o.Matters[n.Key]
+		critical := n.About == notify.Critical
+		wasCritical := notify.Category(m.About) == notify.Critical
+		if wasCritical && !m.Stand.Over {
+			n.About = notify.Critical // Whoever was woken must hear of the end.
+		}
 		if !slices.ContainsFunc(o.receivers, func(d *receiver) bool { return d.subscribes(n.Key, n.About) }) {
 			continue
 		}
-		m, known := o.Matters[n.Key]
 		was, title := m.Stand, clip(n.Title)
 		switch {
-		case !known || was.Over || (n.About == notify.Orders && title != m.Title):
+		case !known || was.Over || (critical && !wasCritical) || (n.About == notify.Orders && title != m.Title):
 			m.Stand = state.AlertStatus{Began: max(wall, was.Began+1), By: n.By}
 		case n.By != "":
 			m.Stand.By = n.By
-		case n.About == notify.Critical && wall.Sub(m.Changed) >= remindEvery:
+		case critical && wall.Sub(m.Changed) >= remindEvery:
 			m.Stand.By, m.Stand.Again = "", was.Again+1
 		}
 		if m.Stand != was { // texts hold figures that change at every look

@@ -49,5 +49,5 @@ func (d *receiver) subscribes(key string, about notify.Category) bool {
 	if d.Owners {
 		return d.alerts[key]
 	}
-	return slices.Contains(d.About, about)
+	return slices.Contains(d.About, about) || (slices.Contains(d.About, notify.Warning) && gradedByLoss(key))
 }

@@ -42,6 +42,7 @@ type DeviceExplanation struct {
 	Priced     bool
 	QuoteAt    workload.Instant // QuoteAt is the time of the oldest coin price, or 0.
 	Horizon    time.Duration
+	Delivered  *Delivered // Delivered is nil unless the device mines clearly more or less than Now says.
 }
 
 // Device explains one device of a round. It returns NotFound for a device that the round's view lacks.

@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -43,7 +44,7 @@ func (l *list) findAvoided() {
 				outages = append(outages, o)
 			}
 			if o.add(*d, a) && !priced {
-				o.Cost = addCosts(o.Cost, l.forgone(*d, a))
+				o.addShare(d.ID, Share{Loss: l.forgone(*d, a)})
 				priced = true
 			}
 		}
@@ -55,7 +56,7 @@ func (l *list) findAvoided() {
 
 // outageOf returns the incident that an entry of a device belongs to.
 func outageOf(d state.Device, a market.Avoid) Incident {
-	i := Incident{Place: placeOf(d), Node: d.Node, Document: config.Key{Kind: config.KindMiner, Name: a.Miner}}
+	i := Incident{Place: placeOf(d), Node: d.Node, Cause: cmp.Or(string(a.Pool), a.Miner), Document: config.Key{Kind: config.KindMiner, Name: a.Miner}}
 	switch {
 	case a.Pool != "":
 		i.Document = config.Key{Kind: config.KindPool, Name: string(a.Pool)}
@@ -145,21 +146,22 @@ func waits(d state.Device, a market.Avoid) bool {
 	return a.Phase == market.Staying && (d.PayingPool() == a.Pool || (d.Hashing != nil && d.Hashing.Unpaid))
 }
 
-// forgone returns how much less a device nets because of the choices that it avoids.
+// forgone returns what a device loses by the choices that it avoids. A second choice counts by its lower net, as
+// its revenue may be higher.
 func (l *list) forgone(d state.Device, a market.Avoid) workload.Rate {
 	if d.Assigned.Kind == workload.Training {
 		return 0
 	}
+	if d.Assigned.Kind == workload.Parked || waits(d, a) {
+		return l.loss(d, true)
+	}
 	if a.Phase == market.Staying {
 		d.Avoids = []market.Avoid{{Pool: a.Pool}}
 	}
-	left, _ := l.worth.best(d)
-	if waits(d, a) {
-		left = 0
-	}
+	left := l.worth.best(d).net
 	d.Avoids = nil
-	whole, known := l.worth.best(d)
-	if !known {
+	whole := l.worth.best(d).net
+	if whole == Unpriced {
 		return Unpriced
 	}
 	return max(whole-max(left, 0), 0)

@@ -14,6 +14,7 @@ var deliveryFaults = map[string]struct {
 }{
 	workload.FaultHung:      {Failing, "It delivers nothing", "if the node's restarts do not help, check its clocks, power and log; then release it"},
 	workload.FaultNoReading: {Failing, "Nothing shows that it mines", "check its mining program and its network; then release it"},
+	workload.FaultFan:       {Failing, "It has stopped for a fan", "replace the fan or plug it in; then release the machine"},
 	workload.FaultLow:       {Degraded, "It delivers too little", "check its cooling, clocks and boards; release it after a repair, or to accept this rate"},
 	workload.FaultBoard:     {Degraded, "A hash board is faulty", "reboot it or repair the board; then release it"},
 	workload.FaultHot:       {Degraded, "It is too hot to mine", "check its cooling; it returns by itself"},
@@ -34,9 +35,6 @@ func deliveryFault(d state.Device, f fault) fault {
 
 // nodeReportsStall reports whether a device's node has a verdict on its missing hashrate, and so names the fault itself.
 func (l *list) nodeReportsStall(d state.Device) bool {
-	if l.Sample == nil {
-		return false
-	}
-	s := l.Sample(d)
+	s := l.sampleOf(d)
 	return s.Hashrate == 0 && s.Verdict != ""
 }

@@ -31,8 +31,7 @@ const (
 	endsToLoop  = 3
 )
 
-// fault is what is wrong with one device. Devices of one node with the same kind and
-// cause make one incident.
+// fault is what is wrong with one device. faultKey says which devices make one incident.
 type fault struct {
 	kind  Kind
 	code  string
@@ -43,14 +42,18 @@ type fault struct {
 	cost  workload.Rate // or one of those below
 
 	harmless bool
+	lossOnly bool // See Incident.LossOnly.
 }
 
 // payoutCode is the fault of a device whose miner was to pay, or paid, somebody else than it
 // should, as agents name it.
 const payoutCode = "payout"
 
-// idle marks a cost as the difference to what a working device of the same model earns.
-const idle workload.Rate = -2
+// These costs stand for the device's loss.
+const (
+	idle   workload.Rate = -2
+	unpaid workload.Rate = -3 // It earns nothing, whatever the books say.
+)
 
 // Suspect reports whether a device's state may be the cause of an incident. It must hold for every
 // state that fault or choices objects to.
@@ -76,61 +79,6 @@ func (l *list) candidates() []*state.Device {
 		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.ID.Slot(), b.ID.Slot()))
 	})
 	return slices.Compact(all)
-}
-
-// findDeviceFaults finds the faulty devices and prices their faults.
-func (l *list) findDeviceFaults() {
-	type ill struct {
-		d state.Device
-		f fault
-	}
-	var all []ill
-	l.worth.faulty = map[workload.DeviceID]bool{}
-	for _, d := range l.candidates() {
-		if d.Use.Kind == workload.Unknown {
-			l.silent = append(l.silent, *d)
-			continue
-		}
-		if f := l.fault(*d); f.kind != "" {
-			all = append(all, ill{*d, f})
-			l.worth.faulty[d.ID] = true
-		}
-	}
-	at := map[string]int{}
-	listed := map[string]bool{}
-	for _, i := range l.found {
-		listed[i.Key] = true
-	}
-	for _, x := range all {
-		cost := x.f.cost
-		if cost == idle {
-			cost = l.worth.lost(x.d)
-		}
-		names := []string{string(x.d.Node)}
-		if x.f.cause != "" {
-			names = append(names, x.f.cause)
-		}
-		k := key(x.f.kind, names...)
-		if listed[k] {
-			continue // The miner's avoidance is the incident.
-		}
-		n, known := at[k]
-		if !known {
-			at[k] = len(l.found)
-			l.add(Incident{Key: k, Kind: x.f.kind, Code: x.f.code, Place: placeOf(x.d), Node: x.d.Node, Devices: []workload.DeviceID{x.d.ID},
-				Text: x.f.text, Cost: cost, Next: x.f.next, Step: x.f.step, Harmless: x.f.harmless})
-			continue
-		}
-		i := &l.found[n]
-		if i.Harmless && !x.f.harmless {
-			i.Harmless, i.Text, i.Next, i.Step = false, x.f.text, x.f.next, x.f.step
-		}
-		i.Devices = append(i.Devices, x.d.ID)
-		i.Cost = addCosts(i.Cost, cost)
-	}
-	for _, n := range at { // each stands alone: order does not matter
-		l.found[n].What = FormatDevices(l.found[n].Devices)
-	}
 }
 
 // rampWait is how long a device may wait for its site's ramp. Miners come after the jobs.
@@ -183,9 +131,6 @@ func (l *list) fault(d state.Device) fault {
 		return fault{}
 	case d.Health == workload.Failing:
 		f.kind, f.next = Failing, "check the device and its node"
-	case d.Foreign != "" && !l.yields(d):
-		f.kind, f.code, f.text = Foreign, string(workload.CodeForeign), "Processes that are not Sluice's use it: "+d.Foreign
-		f.next = "end them on " + string(d.Node) + ", or leave the device to them"
 	case FailsToDeliver(d):
 		return deliveryFault(d, f)
 	case d.Health == workload.OnProbation:
@@ -198,6 +143,9 @@ func (l *list) fault(d state.Device) fault {
 		f.kind, f.next = Degraded, "park the device, then check it"
 	case d.Health == workload.Degraded:
 		f.kind, f.next = Degraded, "check the device when its node is empty"
+	case d.Foreign != "" && !l.yields(d):
+		f.kind, f.code, f.text = Foreign, string(workload.CodeForeign), "Processes that are not Sluice's use it: "+d.Foreign
+		f.next = "end them on " + string(d.Node) + ", or leave the device to them"
 	case d.Foreign != "" && !l.View.UsedByGuest(&d):
 		f.kind, f.code, f.text = Foreign, string(workload.CodeForeign), "It is used by others, which is no fault: "+d.Foreign
 		f.harmless, f.cost, f.next = true, 0, "nothing: Sluice uses it again when that work has ended"
@@ -286,6 +234,9 @@ func (l *list) checkDisobedience(d state.Device, lasts workload.Instant, f *faul
 	if seen == "" || ((cause == "" || cause == workload.StillAwake) && lasts < l.startTimeout(d)+l.rampWait(d)) {
 		return false
 	}
+	if cause == workload.OthersWork && d.Health != workload.Healthy {
+		return false // Its own fault goes first.
+	}
 	if d.Kind == workload.GPU && d.Foreign != "" && cause != workload.NoAnswer {
 		return false // It is used by others, as it may be.
 	}
@@ -300,13 +251,17 @@ func (l *list) checkDisobedience(d state.Device, lasts workload.Instant, f *faul
 	if f.next = cause.Next(); f.next == "" {
 		f.next = "check its state and its pool in its web interface"
 	}
-	revenue, energy := l.Money(d.ID)
 	switch {
-	case d.Use.Kind == workload.Mining && revenue > 0:
-		f.cost = revenue
-	case d.Assigned.Kind == workload.Mining: // The books know already that it earns nothing.
-		f.cost = idle
+	case cause == workload.NoAnswer: // A cap counts its draw, and has its own incident.
+		mustRest := d.Assigned.Kind == workload.Parked && (d.Reason.Code == workload.CodeBan || d.Reason.Code == workload.CodeOverride)
+		f.cost, f.lossOnly = unpaid, !mustRest
+		if f.lossOnly {
+			f.text = "It does not answer, and may hash on"
+		}
+	case d.Assigned.Kind == workload.Mining:
+		f.cost, f.lossOnly = unpaid, l.sampleOf(d).Hashrate <= 0
 	default:
+		_, energy := l.Money(d.ID)
 		f.cost = max(energy, 0)
 	}
 	return true

@@ -7,17 +7,21 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// worth estimates what a healthy device would earn: the mean of the working devices of its model or, if
-// none works, what it would net by mining.
+// worth estimates a healthy device's revenue: the mean of the working devices of its model or, if
+// none works, what it would get by mining.
 type worth struct {
 	*list
 	faulty  map[workload.DeviceID]bool // It is nil until the devices have been judged.
 	working map[workload.ModelName]mean
-	mining  map[miningClass]workload.Rate
+	mining  map[miningClass]prospect
+	sites   map[workload.SiteName]workload.Rate
 	ramps   map[workload.SiteName]nodeplan.Ramps // once a device waits
 }
 
-type mean struct{ n, net workload.Rate }
+type mean struct{ n, revenue workload.Rate }
+
+// prospect is what a device would make by mining. Both figures are 0 while that does not pay, and may be Unpriced.
+type prospect struct{ revenue, net workload.Rate }
 
 // miningClass identifies devices that earn the same by mining.
 type miningClass struct {
@@ -39,65 +43,68 @@ func (w *worth) meanOf(model workload.ModelName) mean {
 	for id, d := range w.View.Devices.Refs() { // The order does not matter for sums.
 		works := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training
 		if works && !w.faulty[id] {
-			revenue, energy := w.Money(id)
+			revenue, _ := w.Money(id)
 			m := w.working[d.Model]
-			w.working[d.Model] = mean{m.n + 1, m.net + revenue - energy}
+			w.working[d.Model] = mean{m.n + 1, m.revenue + revenue}
 		}
 	}
 	return w.working[model]
 }
 
-// peerNet returns the mean net of the working devices of the same model.
-func (w *worth) peerNet(d state.Device) (workload.Rate, bool) {
+// revenueAt returns what a site earns now.
+func (w *worth) revenueAt(site workload.SiteName) workload.Rate {
+	if w.sites == nil {
+		w.sites = map[workload.SiteName]workload.Rate{}
+		for id, d := range w.View.Devices.Refs() { // The order does not matter for sums.
+			revenue, _ := w.Money(id)
+			w.sites[d.Site] += revenue
+		}
+	}
+	return w.sites[site]
+}
+
+// peerRevenue returns the mean revenue of the working devices of the same model.
+func (w *worth) peerRevenue(d state.Device) (workload.Rate, bool) {
 	m := w.meanOf(d.Model)
 	if m.n == 0 {
 		return 0, false
 	}
-	return max(m.net/m.n, 0), true
+	return m.revenue / m.n, true
 }
 
-// sum returns what idle devices would net. It is Unpriced if still says that one may be working, or if
-// a net is unknown.
+// usual returns the revenue that the device would have without a fault, or Unpriced.
+func (w *worth) usual(d state.Device) workload.Rate {
+	if revenue, known := w.peerRevenue(d); known {
+		return revenue
+	}
+	d.Avoids = nil
+	return w.best(d).revenue
+}
+
+// sum returns the revenue that idle devices miss. It is Unpriced if still says that one may be working, or if
+// a revenue is unknown.
 func (w *worth) sum(ids []workload.DeviceID, still func(state.Device) bool) (sum workload.Rate) {
 	for _, id := range ids {
 		d := w.View.Devices.At(id)
-		net, known := w.peerNet(d)
-		if !known {
-			net, known = w.best(d)
-		}
-		if !known || !still(d) {
+		if !still(d) {
 			return Unpriced
 		}
-		sum += net
+		sum = addCosts(sum, w.loss(d, true))
 	}
 	return sum
 }
 
-// lost returns how much less a faulty device earns, or Unpriced if that is unknown.
-func (w *worth) lost(d state.Device) workload.Rate {
-	revenue, energy := w.Money(d.ID)
-	m := w.meanOf(d.Model)
-	if m.n > 0 {
-		return max(m.net/m.n-(revenue-energy), 0)
-	}
-	best, known := w.best(d)
-	if !known {
-		return Unpriced
-	}
-	return max(best-(revenue-energy), 0)
-}
-
-// best is what the device would net by mining at the prices now. Risk steers its choice, but the books deduct none.
-func (w *worth) best(d state.Device) (workload.Rate, bool) {
+// best is what the device would make by mining at the prices now. Risk steers its choice, but the books deduct none.
+func (w *worth) best(d state.Device) prospect {
 	k := miningClass{d.Model, market.DeviceClassOf(d.Device), d.Site, d.Hall, d.Pools(w.View.Policy), ""}
 	rating := w.View.Rate(w.View.Policy, &d)
 	if rating.Tuned() {
 		k.tuned = d.ID
 	}
 	if best, known := w.mining[k]; known {
-		return best, best != Unpriced
+		return best
 	}
-	best, some := Unpriced, false
+	best := prospect{Unpriced, Unpriced}
 	price, known := w.View.EnergyPrice(d.Site)
 	if known {
 		price = w.View.Book.Energy[d.Site].Now.For(workload.Mining)
@@ -112,17 +119,20 @@ func (w *worth) best(d state.Device) (workload.Rate, bool) {
 		if money.Net() > chosen.Net() {
 			chosen = money
 		}
-		best, some = chosen.Net()+chosen.Risk, true
+		best = prospect{chosen.Gross, chosen.Net() + chosen.Risk}
 	}
 	if w.mining == nil {
-		w.mining = map[miningClass]workload.Rate{}
+		w.mining = map[miningClass]prospect{}
 	}
 	w.mining[k] = best
-	return best, some
+	return best
 }
 
 // MiningNets returns a function that says what a device would net by mining, if that is known. The net is at least 0.
 func MiningNets(v *state.View, now workload.Instant) func(state.Device) (workload.Rate, bool) {
 	w := &worth{list: &list{Facts: Facts{View: v, Now: now}}}
-	return w.best
+	return func(d state.Device) (workload.Rate, bool) {
+		net := w.best(d).net
+		return net, net != Unpriced
+	}
 }

@@ -21,7 +21,7 @@ import (
 // Kind says in a word or two what is wrong.
 type Kind string
 
-// Critical kinds: a limit or a person's word is not kept, or nobody decides.
+// In these kinds a limit or a person's word is not kept, or nobody decides.
 const (
 	NoLeader      Kind = "no-leader"
 	DiskFull      Kind = "disk-full" // a server takes no commands for it
@@ -82,9 +82,6 @@ var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnhear
 	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CheckFailing, CostUnusual, BudgetLow, ServiceDown, UpdateFailed, NodeCloned, NoDiskRoom,
 	DataStore, DiskPressure}
 
-// Critical reports whether a limit or a person's order is violated, or nothing is being decided.
-func (k Kind) Critical() bool { return slices.Index(Kinds, k) <= slices.Index(Kinds, PolicyInvalid) }
-
 // Unpriced is the cost that nobody can tell.
 const Unpriced workload.Rate = -1
 
@@ -107,28 +104,18 @@ type Incident struct {
 	Cost      workload.Rate // or Unpriced
 	Next      string        // what a person can do
 	Step      nextstep.Step // It helps with Next, and may be empty.
+	// Cause tells apart the faults of one kind. It may be empty.
+	Cause string
+	// Shares holds each device's part of a fault of devices.
+	Shares map[workload.DeviceID]Share
+	// LossOnly marks an incident of a critical kind that breaks no limit, and only costs income.
+	LossOnly bool
+	// LargeLoss marks an incident whose cause takes much of a site's revenue.
+	LargeLoss bool
 	// Harmless marks ordinary work of others. It is listed, but is no fault and notifies nobody.
 	Harmless bool
 	// Log holds the log's record of the incident, with its owner.
 	Log state.Incident
-}
-
-// The severities of an incident.
-const (
-	SeverityCritical = "critical"
-	SeverityWarning  = "warning"
-	SeverityInfo     = "info"
-)
-
-// Severity says how urgently the incident needs a person.
-func (i Incident) Severity() string {
-	switch {
-	case i.Kind.Critical():
-		return SeverityCritical
-	case i.Harmless:
-		return SeverityInfo
-	}
-	return SeverityWarning
 }
 
 // Steps lists what a person can do. A repair of hardware begins with a drain, but a drain stops no device on
@@ -256,15 +243,16 @@ func List(f Facts) []Incident {
 	l.findDiskPressure()
 	l.findStoreFaults()
 	l.findServiceFaults()
+	l.markLargeLosses()
 	l.found = WithLogState(l.found, f.View)
 	slices.SortFunc(l.found, func(a, b Incident) int {
-		return cmp.Or(rank(a.Kind)-rank(b.Kind), cmp.Compare(weight(b.Cost), weight(a.Cost)), cmp.Compare(a.Key, b.Key))
+		return cmp.Or(rank(a)-rank(b), cmp.Compare(weight(b.Cost), weight(a.Cost)), cmp.Compare(a.Key, b.Key))
 	})
 	return l.found
 }
 
-func rank(k Kind) int {
-	if k.Critical() {
+func rank(i Incident) int {
+	if i.Severity() == SeverityCritical {
 		return 0
 	}
 	return 1
@@ -297,6 +285,7 @@ type list struct {
 	Facts
 	found []Incident
 	worth worth
+	racks map[workload.NodeID]map[Place]int // See rackSize.
 	// silent are the devices that are not heard.
 	silent []state.Device
 }

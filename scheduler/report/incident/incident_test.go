@@ -130,19 +130,19 @@ func TestWhatIsBroken(t *testing.T) {
 		"a crash loop": {func(f *Facts) {
 			edit(*f, fails(state.Failure{Quit: toy, Kind: state.EventExited, Code: 2}, 4), 0, 1, 3)
 		},
-			"crash-loop/n1/toy 1230 n1/0-1, 3|ended by itself, 4 times in a row, with exit code 2 after 1 s: unknown flag|policy get Miner/toy"},
+			"crash-loop/n1/toy 1500 n1/0-1, 3|ended by itself, 4 times in a row, with exit code 2 after 1 s: unknown flag|policy get Miner/toy"},
 		"a stranger's wallet": {func(f *Facts) {
 			edit(*f, func(d *state.Device) {
 				parked(d)
 				d.Health, d.Code, d.Note = workload.Degraded, payoutCode, "it shall pay BTC to bc1evil, which the payout key has not signed; it has signed bc1good"
 			}, 0, 1)
-		}, "payout/n1/payout 820 n1/0-1|somebody else: it shall pay BTC to bc1evil, which the payout key has not signed; it has signed bc1good|audit list"},
+		}, "payout/n1/payout 1000 n1/0-1|somebody else: it shall pay BTC to bc1evil, which the payout key has not signed; it has signed bc1good|audit list"},
 		"a login refused": {func(f *Facts) {
 			edit(*f, fails(state.Failure{Quit: workload.Quit{Refused: workload.LoginRefused}, Kind: state.EventExited}, 1), 0)
-		}, "login-refused/n1 410 n1/0|refuses Sluice's login|"},
+		}, "login-refused/n1 500 n1/0|refuses Sluice's login|"},
 		"starts that an old agent does not explain": {func(f *Facts) {
 			edit(*f, func(d *state.Device) { parked(d); d.Failures, d.Reason.Code = 2, workload.CodeStartFailed }, 2)
-		}, "crash-loop/n1 410 n1/2|could not be started, 2 times in a row|explain gpu n1/2"},
+		}, "crash-loop/n1 500 n1/2|could not be started, 2 times in a row|explain gpu n1/2"},
 		"ends that an old agent does not tell": {func(f *Facts) { f.Ends = map[workload.DeviceID]int{"n1/0": 3, "n1/1": 2} },
 			"crash-loop/n1 0 n1/0|ended by itself 3 times within 10 minutes|"},
 		"quarantine, by cause": {func(f *Facts) {
@@ -151,18 +151,18 @@ func TestWhatIsBroken(t *testing.T) {
 				d.Health, d.Code, d.Note = workload.InQuarantine, "xid-79", "fell off\nthe bus"
 			}, 0, 1)
 			edit(*f, func(d *state.Device) { parked(d); d.Health, d.Code = workload.InQuarantine, "xid-48" }, 2)
-		}, "quarantined/n1/xid-79 820 n1/0-1|In quarantine after a fault: fell off the bus|gpu release n1/0, quarantined/n1/xid-48 410 n1/2|xid-48|gpu release n1/2"},
+		}, "quarantined/n1/xid-79 1000 n1/0-1|In quarantine after a fault: fell off the bus|gpu release n1/0, quarantined/n1/xid-48 500 n1/2|xid-48|gpu release n1/2"},
 		"nothing tells what it would earn": {func(f *Facts) {
 			silence(*f, "")
 			edit(*f, func(d *state.Device) { parked(d); d.Health = workload.Failing })
 		}, "order-unheard/rest -1 Override/rest|order to park has not reached 5 devices on n2|node show n2, failing/n1 -1 n1/0-4|It fails|, not-heard/n2 -1 n2|its 5 devices may still follow|node fence n2"},
-		"a boot that is over": {func(f *Facts) { silence(*f, "b"); f.View.Policy = config.NewSet() }, "fenced/n2 2000 n2|powered off, as ann said|node show n2"},
+		"a boot that is over": {func(f *Facts) { silence(*f, "b"); f.View.Policy = config.NewSet() }, "fenced/n2 2500 n2|powered off, as ann said|node show n2"},
 		"silent for longer than miners go on alone": {func(f *Facts) {
 			silence(*f, "")
 			f.View.Policy = config.NewSet()
 			f.Now += 30 * hour
 			edit(*f, func(d *state.Device) { d.Since = f.Now - hour })
-		}, "not-heard/n2 2000 n2|its 5 devices may still follow|node fence n2"},
+		}, "not-heard/n2 2500 n2|its 5 devices may still follow|node fence n2"},
 		"works against orders": {func(f *Facts) {
 			edit(*f, func(d *state.Device) { parked(d); d.Defies.Cause = workload.ReadOnly }, 4)
 			f.Seen = func(d state.Device) string {
@@ -181,7 +181,7 @@ func TestWhatIsBroken(t *testing.T) {
 				}
 				return 500, 100
 			}
-		}, "does-not-obey/n1/no-answer 400 n1/0|no-answer|"},
+		}, "does-not-obey/n1/no-answer 500 n1/0|does not answer|"},
 		"mines for others": {func(f *Facts) {
 			f.Seen = func(d state.Device) string {
 				return map[workload.DeviceID]string{"n1/0": "hashes for another pool"}[d.ID]
@@ -191,7 +191,7 @@ func TestWhatIsBroken(t *testing.T) {
 			edit(*f, func(d *state.Device) { parked(d); d.Foreign = "python3 (41)" }, 0)
 			edit(*f, func(d *state.Device) { d.Use = workload.Use{Kind: workload.Offline} }, 1)
 			edit(*f, func(d *state.Device) { d.Use = workload.Use{Kind: workload.Draining} }, 2)
-		}, "offline/n1 410 n1/1|no longer lists it|node show n1, stuck/n1 410 n1/2|switching to mining BTC|, foreign/n1 0 n1/0|python3 (41)|"},
+		}, "offline/n1 500 n1/1|no longer lists it|node show n1, stuck/n1 500 n1/2|switching to mining BTC|, foreign/n1 0 n1/0|python3 (41)|"},
 		"a GPU that others use is not disobedient": {func(f *Facts) {
 			edit(*f, func(d *state.Device) { parked(d) }, 0)
 			edit(*f, func(d *state.Device) {
@@ -225,7 +225,7 @@ func TestWhatIsBroken(t *testing.T) {
 		"devices that wait for a price": {func(f *Facts) {
 			f.View.Quotes["btc"] = market.Quote{Observation: market.Observation{At: now - 2*hour}}
 			edit(*f, func(d *state.Device) { parked(d); d.Reason.Code = workload.CodeNoPrice }, 0, 1)
-		}, "feed/btc 800 btc|Feed btc is late|policy get Feed/btc"},
+		}, "feed/btc 1000 btc|Feed btc is late|policy get Feed/btc"},
 		"a late price that nothing waits for": {func(f *Facts) { f.View.Quotes["btc"] = market.Quote{Observation: market.Observation{At: now - 2*hour}} }, "feed/btc -1 btc|Feed btc is late|policy get Feed/btc"},
 		"feeds": {func(f *Facts) { f.Feeds = map[string]string{"btc": "no such file", "removed": "?"} },
 			"feed/btc -1 btc|cannot be read: no such file; it has no value yet|policy get Feed/btc"},

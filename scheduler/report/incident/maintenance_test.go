@@ -28,10 +28,10 @@ func TestUpkeep(t *testing.T) {
 		want   string
 	}{
 		"a reboot":      {rebooting(now - 60_000), ""},
-		"a long reboot": {rebooting(now - hour), "maintenance/n1 MAINTENANCE_OVERDUE 2000"},
+		"a long reboot": {rebooting(now - hour), "maintenance/n1 MAINTENANCE_OVERDUE 2500"},
 		"a failed update": {func(f Facts) {
 			node(f, func(n *state.Node) { n.Drain = &state.Drain{Step: workload.StepFailed} })
-		}, "maintenance/n1 MAINTENANCE_FAILED 2000"},
+		}, "maintenance/n1 MAINTENANCE_FAILED 2500"},
 		"a mismatch is one incident": {func(f Facts) {
 			edit(f, func(d *state.Device) {
 				parked(d)
@@ -40,7 +40,7 @@ func TestUpkeep(t *testing.T) {
 			node(f, func(n *state.Node) {
 				n.Drivers = []workload.DriverStatus{{Driver: "nvml", State: workload.DriverMismatch}}
 			})
-		}, "driver/n1/nvml DRIVER_MISMATCH 2050"},
+		}, "driver/n1/nvml DRIVER_MISMATCH 2500"},
 		"the slowest GPU wastes what its gang pays": {func(f Facts) {
 			edit(f, func(d *state.Device) { d.Use = workload.Use{Kind: workload.Training, Job: 7} }, 0, 1, 2, 3)
 			edit(f, func(d *state.Device) { d.Health, d.Code, d.Pace = workload.Degraded, workload.FaultPowerBrake, 250_000 }, 3)

@@ -61,7 +61,7 @@ func (l *list) excess(d Draw) workload.Rate {
 	}
 	cost := market.EnergyRate(watts, price)
 	for _, i := range l.found {
-		if (i.Kind == OverCap || i.Kind == DoesNotObey) && i.Cost > 0 && i.within(d.Place) {
+		if (i.Kind == OverCap || i.Kind == DoesNotObey) && !i.LossOnly && i.Cost > 0 && i.within(d.Place) {
 			cost -= i.Cost
 		}
 	}
@@ -125,7 +125,7 @@ func (l *list) findFeedFaults() {
 	}
 }
 
-// unstarted estimates what the devices that wait for a price would net, from the others of their
+// unstarted estimates what the devices that wait for a price would earn, from the others of their
 // models.
 func (l *list) unstarted() workload.Rate {
 	sum, some := workload.Rate(0), false
@@ -135,11 +135,11 @@ func (l *list) unstarted() workload.Rate {
 			if d.Use.Kind != workload.Parked || d.Reason.Code != workload.CodeNoPrice || d.Intent() == state.IntentAsFound {
 				continue
 			}
-			net, known := l.worth.peerNet(d)
+			revenue, known := l.worth.peerRevenue(d)
 			if !known {
 				return Unpriced
 			}
-			sum, some = sum+net, true
+			sum, some = sum+revenue, true
 		}
 	}
 	if !some {

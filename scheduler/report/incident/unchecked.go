@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/nextstep"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // Unchecked stands in for a List that has failed. It reports the server's faults, and keeps the log's
@@ -20,7 +21,8 @@ func Unchecked(v *state.View, faults []Fault) []Incident {
 		}
 		kind, what, _ := strings.Cut(open.Key, "/")
 		l.add(Incident{Key: open.Key, Kind: Kind(kind), What: what, Cost: Unpriced,
-			Text: "The server cannot check whether this incident lasts", Next: "see the incident check-failing", Step: nextstep.Shell("sluice doctor")})
+			LossOnly: strings.Contains(what, "/"+string(workload.NoAnswer)),
+			Text:     "The server cannot check whether this incident lasts", Next: "see the incident check-failing", Step: nextstep.Shell("sluice doctor")})
 	}
 	return WithLogState(l.found, v)
 }

@@ -1,7 +1,9 @@
 package uptime
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
@@ -39,12 +41,13 @@ var powerLimits = []workload.Code{workload.CodeCap, workload.CodeOffer, workload
 type Causes struct {
 	currency  string
 	incidents map[workload.DeviceID]*incident.Incident
+	losses    map[workload.DeviceID]workload.Rate
 	miningNet func(state.Device) (workload.Rate, bool)
 }
 
 // NewCauses takes the incidents with the worst first.
 func NewCauses(v *state.View, now workload.Instant, incidents []incident.Incident) Causes {
-	c := Causes{v.Policy.Cluster().Currency, map[workload.DeviceID]*incident.Incident{}, incident.MiningNets(v, now)}
+	c := Causes{v.Policy.Cluster().Currency, map[workload.DeviceID]*incident.Incident{}, incident.LossesIn(incidents), incident.MiningNets(v, now)}
 	for n, i := range slices.Backward(incidents) {
 		for _, id := range slices.Concat(i.Devices, i.Scattered) {
 			c.incidents[id] = &incidents[n]
@@ -64,8 +67,12 @@ func (c Causes) Explain(d *state.Device, hashes bool, net workload.Rate) (Idle, 
 	case hashes && d.Use.Kind != workload.Mining:
 		return idle, false
 	case fault != nil && explains(fault, d, hashes):
-		idle.Cause, idle.Text = Cause{string(fault.Kind), fault.Code}, fault.Text
-		if fault.Cost >= 0 {
+		idle.Cause, idle.Text = describeFault(fault, d.ID)
+		if loss, listed := c.losses[d.ID]; listed && loss != incident.Unpriced {
+			idle.Loss = loss
+			return idle, true
+		}
+		if fault.Cost >= 0 && fault.Shares == nil {
 			idle.Loss = fault.Cost / workload.Rate(len(fault.Devices)+len(fault.Scattered))
 			return idle, true
 		}
@@ -84,6 +91,17 @@ func (c Causes) Explain(d *state.Device, hashes bool, net workload.Rate) (Idle, 
 	}
 	idle.Loss = c.forgone(d, net)
 	return idle, !hashes || idle.Loss > 0
+}
+
+// describeFault keeps apart the causes of one kind, and the racks that have their own incidents.
+func describeFault(fault *incident.Incident, id workload.DeviceID) (Cause, string) {
+	cause := Cause{string(fault.Kind), strings.TrimSpace(fault.Code + " " + fault.Cause)}
+	text := cmp.Or(fault.Shares[id].Text, fault.Text)
+	if fault.OfRack() {
+		cause.Detail = fault.Key
+		text = fault.RackInWords() + ". " + text
+	}
+	return cause, text
 }
 
 // explains reports whether an incident is why a device is idle. A sick device may also be parked by a cap.

@@ -91,7 +91,7 @@ func TestCauses(t *testing.T) {
 		"runs a job":              {workload.Training, workload.CodeJob, nil, false, 100, 50, "job 0"},
 	} {
 		d := &state.Device{Device: workload.Device{ID: "n1/0"}, Use: workload.Use{Kind: c.use}, Assigned: workload.Use{Kind: c.use}, Reason: workload.Why(c.reason)}
-		causes := Causes{"USD", map[workload.DeviceID]*incident.Incident{d.ID: c.fault}, func(state.Device) (workload.Rate, bool) { return c.best, c.best >= 0 }}
+		causes := Causes{"USD", map[workload.DeviceID]*incident.Incident{d.ID: c.fault}, nil, func(state.Device) (workload.Rate, bool) { return c.best, c.best >= 0 }}
 		got := ""
 		if idle, is := causes.Explain(d, c.hashes, c.net); is {
 			got = fmt.Sprintf("%s %d", idle.Kind, idle.Loss)
@@ -112,4 +112,24 @@ func FuzzRanges(f *testing.F) {
 		expect.NoError(t, err)
 		expect.Equal(t, "devices", again, ids)
 	})
+}
+
+func TestADipKeepsRacksAndCausesApart(t *testing.T) {
+	var incidents []incident.Incident
+	for n, c := range []struct{ cause, rack string }{{"fan", "r1"}, {"fan", "r2"}, {"miner-hung", "r2"}} {
+		id := workload.NewDeviceID("n1", n)
+		incidents = append(incidents, incident.Incident{Key: "failing/n1/" + c.cause + ":" + c.rack, Kind: incident.Failing, Cause: c.cause,
+			Place: incident.Place{Rack: workload.RackName(c.rack)}, Devices: []workload.DeviceID{id},
+			Shares: map[workload.DeviceID]incident.Share{id: {Loss: workload.Rate(30 - n), Text: c.cause}}})
+	}
+	causes, seen := NewCauses(state.New().View(), 0, incidents), Observation{Span: hour(1)}
+	for _, i := range incidents {
+		idle, _ := causes.Explain(&state.Device{Device: workload.Device{ID: i.Devices[0]}}, false, 0)
+		seen.Idle = append(seen.Idle, idle)
+	}
+	var got []string
+	for _, e := range Events(Advance(nil, seen), hour(1)) {
+		got = append(got, fmt.Sprint(int64(e.Amount), " ", e.Text))
+	}
+	expect.Equal(t, "events", got, []string{"30 Rack r1. fan", "29 Rack r2. fan", "28 Rack r2. miner-hung"})
 }

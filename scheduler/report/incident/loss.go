@@ -1,0 +1,88 @@
+package incident
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Share is one device's part of an incident.
+type Share struct {
+	Loss workload.Rate // or Unpriced
+	Text string        // It is empty where the incident's text fits all devices.
+}
+
+// addShare enters a device's part, and adds its loss to the cost.
+func (i *Incident) addShare(id workload.DeviceID, s Share) {
+	if i.Shares == nil {
+		i.Shares = map[workload.DeviceID]Share{}
+	}
+	i.Shares[id] = s
+	i.Cost = addCosts(i.Cost, s.Loss)
+}
+
+// Losses returns what each faulty device loses by the incidents of List. It reads only the facts about devices.
+func Losses(f Facts) map[workload.DeviceID]workload.Rate {
+	l := &list{Facts: f}
+	l.worth.list = l
+	l.findAvoided()
+	l.findDeviceFaults()
+	return LossesIn(l.found)
+}
+
+// LossesIn adds up each device's shares. A sum may be Unpriced.
+func LossesIn(incidents []Incident) map[workload.DeviceID]workload.Rate {
+	losses := map[workload.DeviceID]workload.Rate{}
+	for _, i := range incidents {
+		for id, share := range i.Shares { // The order does not matter for sums.
+			losses[id] = addCosts(losses[id], share.Loss)
+		}
+	}
+	return losses
+}
+
+// MissedRevenue prices a missing hashrate after the option's fees, at the price now. It may be Unpriced.
+func MissedRevenue(v *state.View, o market.Option, hashrate int64) workload.Rate {
+	if o.Hashrate == 0 || v.Book == nil || !v.Book.Yields[o.Coin].Known {
+		return Unpriced
+	}
+	return v.Book.Yields[o.Coin].Now.Gross(workload.MulDiv(hashrate, o.Hash, o.Hashrate, workload.Down))
+}
+
+// restsAnyway lists the reasons that park a healthy device too.
+var restsAnyway = []workload.Code{workload.CodeBan, workload.CodeCap, workload.CodeOffer, workload.CodePeak, workload.CodeEnergyQuota}
+
+// loss returns the revenue that a faulty device misses, or Unpriced. unpaid says that it earns nothing, which the
+// books may not know yet.
+func (l *list) loss(d state.Device, unpaid bool) workload.Rate {
+	if d.Assigned.Kind == workload.Parked && slices.Contains(restsAnyway, d.Reason.Code) {
+		return 0
+	}
+	usual := Unpriced
+	if d.Assigned.Kind == workload.Mining {
+		option, _ := l.View.Rate(l.View.Policy, &d).Option()
+		s := l.sampleOf(d)
+		judged := s.Shortfall.Missing > 0 || s.Verdict == workload.VerdictDelivers
+		if judged && !unpaid && d.Use.Kind == workload.Mining {
+			return MissedRevenue(l.View, option, s.Shortfall.Missing)
+		}
+		usual = MissedRevenue(l.View, option, option.Hashrate)
+	}
+	if usual == Unpriced {
+		usual = l.worth.usual(d)
+	}
+	if usual == Unpriced || unpaid {
+		return usual
+	}
+	revenue, _ := l.Money(d.ID)
+	return max(usual-revenue, 0)
+}
+
+func (l *list) sampleOf(d state.Device) workload.Sample {
+	if l.Sample == nil {
+		return workload.Sample{}
+	}
+	return l.Sample(d)
+}

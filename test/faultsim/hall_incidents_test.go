@@ -1,0 +1,44 @@
+package faultsim
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/report/incident"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestSimultaneousFaultsStayApartWithOneLossEach(t *testing.T) {
+	h := runningHall(t, hallSpec{asics: stockASIC.times(4), power: 0.02})
+	machines := h.asics.machines
+	machines[0].lacksFan, machines[1].unplugged, machines[2].lacksBoard = true, true, true
+	h.playFor(25 * time.Minute)
+	list, err := h.leader.operator.ListGpus(asAdmin, &sluicev1.ListGpusRequest{Node: string(h.asics.id)})
+	expect.NoError(t, err)
+	whole := float64(list.Gpus[3].GetMoneyPerHour().GetRevenue())
+	sixthsLost := map[string]int{}
+	for _, i := range h.leader.operator.Incidents(asAdmin) {
+		expect.Equal(t, "severity of "+i.Key, i.Severity(), incident.SeverityWarning)
+		expect.Equal(t, "the list's loss for "+i.Key, list.Gpus[i.Devices[0].Slot()].GetLossPerHour(), int64(i.Cost))
+		sixthsLost[i.Cause] = int(6*float64(i.Cost)/whole + 0.5) // Sampled rates scatter.
+	}
+	expect.Equal(t, "losses", sixthsLost, map[string]int{workload.FaultFan: 6, string(workload.NoAnswer): 6, workload.FaultBoard: 2})
+	expect.Equal(t, "starts and trouble without a fan", []any{machines[0].starts, list.Gpus[0].GetTrouble()}, []any{1, "fan 1 stands still"})
+}
+
+func TestAWeakMachineIsExplainedByItsOwnRate(t *testing.T) {
+	h := runningHall(t, twoASICs(false))
+	m := h.asics.machines[0]
+	m.weak = true
+	h.playFor(4 * time.Minute)
+	x, err := h.leader.operator.ExplainGpu(asAdmin, &sluicev1.ExplainGpuRequest{Id: string(m.device.ID)})
+	expect.NoError(t, err)
+	net := workload.RateInWords(workload.Rate(x.GetGpu().GetMoneyPerHour().GetNet()), x.GetCurrency())
+	want := "at " + workload.FormatHashrate(m.record().Hashing.Hashrate) + " and nets " + net
+	if !strings.Contains(x.GetVerdict(), want) || x.GetNow().GetHashrateMeasured() {
+		t.Errorf("got %q with %v, want %q and a plan's rate that is not called measured", x.GetVerdict(), x.GetNow(), want)
+	}
+}
