@@ -161,13 +161,13 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	if err != nil {
 		return nil, err
 	}
-	if spec.Gang.Part != (workload.PartWish{}) { // the choice needs the whole fleet
+	if spec.Gang.Part != (workload.PartWish{}) || len(spec.Gang.Models) > 0 { // the choice needs the whole fleet
 		if err := o.core.CaughtUp(ctx); err != nil {
 			return nil, err
 		}
 	}
 	v := o.core.View()
-	spec, whole := o.capacity.resolvePart(v, spec)
+	spec, whole := o.capacity.resolveGang(v, spec)
 	spec, oneNode := keepOnOneNode(spec)
 	spec.Tenant = ownTenant(ctx, v, spec.Tenant)
 	var indices []int

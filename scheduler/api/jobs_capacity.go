@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"sync"
 
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
@@ -33,6 +34,17 @@ func (c *capacity) checkFits(v *state.View, spec workload.Spec) error {
 		return err
 	}
 	return nil
+}
+
+// resolveGang turns a job's names of models and its request for a part into the fleet's models.
+func (c *capacity) resolveGang(v *state.View, spec workload.Spec) (_ workload.Spec, warnings []string) {
+	models, unknown := v.ResolveModels(spec.Gang)
+	spec.Gang.Models = models
+	spec, warnings = c.resolvePart(v, spec)
+	for _, name := range unknown {
+		warnings = append(warnings, fmt.Sprintf("gang.models: the fleet has no %s", name))
+	}
+	return spec, warnings
 }
 
 // resolvePart replaces a job's request for part of a GPU with matching models, and warns if the job gets a

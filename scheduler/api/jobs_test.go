@@ -316,3 +316,21 @@ func TestADryRunPricesTheJobAtItsGPUsSpeed(t *testing.T) {
 		t.Errorf("got %d, %v; want %d", got, err, want)
 	}
 }
+
+func TestAJobNamesItsModelByWords(t *testing.T) {
+	f, op := working(t)
+	v := f.state.View()
+	model := string(v.Devices.At(v.DeviceIDs()[0]).Model)
+	submit := func(name string) (*sluicev1.SubmitJobResponse, error) {
+		document := strings.Replace(jobText("j", 1, "2"), "gpus: 1", fmt.Sprintf("gpus: 1, models: [%q]", name), 1)
+		return op.SubmitJob(as(t, "sue", identity.Submitter), &sluicev1.SubmitJobRequest{Document: document})
+	}
+	m, err := submit("NVIDIA " + strings.Fields(model)[0])
+	if got := strings.Join(m.GetJob().GetModels(), ","); got != model {
+		t.Errorf("got %q (%v), want %q", got, err, model)
+	}
+	_, err = submit("B200")
+	if want := "gang.models: the fleet has no B200, only " + model; !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}

@@ -79,8 +79,8 @@ func (o *operator) priceJob(ctx context.Context, file, document string) (*sluice
 	if spec.Tenant, err = quotedTenant(ctx, v, spec.Tenant); err != nil {
 		return nil, placed(file, document, err)
 	}
-	spec, _ = o.capacity.resolvePart(v, spec)
-	if err := v.Fits(spec); err != nil {
+	spec, _ = o.capacity.resolveGang(v, spec)
+	if err := v.CheckGang(spec); err != nil {
 		return nil, placed(file, document, err)
 	}
 	waived := admission.Waivers(v, applicant{rights(ctx, v), ctx, v}, spec)

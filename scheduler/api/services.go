@@ -59,12 +59,15 @@ func (o *operator) applyService(ctx context.Context, v *state.View, spec workloa
 	if err != nil {
 		return nil, err
 	}
-	job, whole := o.capacity.resolvePart(v, spec.Job)
+	job, whole := o.capacity.resolveGang(v, spec.Job)
 	job.Tenant = ownTenant(ctx, v, job.Tenant)
 	if err := o.pinServiceInputs(ctx, &job); err != nil {
 		return nil, placedInService(serviceFile(req), req.GetDocument(), err)
 	}
 	spec.Job = job
+	if old, known := v.Services[spec.ID()]; known && scales { // A model that has joined since must not make a new revision.
+		spec.Job.Gang.Models = old.Spec.Job.Gang.Models
+	}
 	admitted, err := o.admitService(ctx, v, spec)
 	if err == nil {
 		err = o.checkCode(ctx, v, job)

@@ -73,7 +73,7 @@ func RunCommand(a *command.App) *cobra.Command {
 	flags.SetInterspersed(false)
 	flags.IntVar(&o.gpus, "gpus", 1, "number of GPUs")
 	flags.IntVar(&o.perNode, "per-node", 0, "exact number of GPUs on each node; 0 = any spread; default: one node if they fit")
-	flags.StringSliceVar(&o.models, "model", nil, "acceptable GPU model, as sluice gpu list names it")
+	flags.StringSliceVar(&o.models, "model", nil, "acceptable GPU model: its name in sluice gpu list, or whole words of it")
 	flags.StringVar(&o.name, "name", "", "the job's name; default: the folder's")
 	flags.StringVar(&o.tenant, "tenant", "", "the tenant that owns the job")
 	flags.StringVar(&o.bid, "bid", "", `price of a GPU-hour, such as "2 USD/GPU-h"; default: the tenant's`)

@@ -1,8 +1,6 @@
 package slurmtools
 
 import (
-	"strings"
-
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
@@ -36,11 +34,4 @@ func typeOf(j *slurm.Job, model string) string {
 		return string(p.Card)
 	}
 	return model
-}
-
-// namesPart reports whether a normalised GPU type names a part, with or without its card: 1g.10gb, or
-// nvidia_a100_3g.20gb as Slurm detects it. A card's type alone names no part.
-func namesPart(kind string, p workload.Part) bool {
-	card, ok := strings.CutSuffix(kind, normalizeModel(p.Name))
-	return ok && strings.Contains(normalizeModel(string(p.Card)), strings.TrimSuffix(card, "mig"))
 }

@@ -232,32 +232,36 @@ func (f fleetGPUs) add(model, node string) {
 	f[model][node]++
 }
 
-// matchModels lists the models that a Slurm GPU type stands for. The type is a part of the name, or
-// the driver's full name, such as nvidia_geforce_rtx_3080, which an agent shortens to RTX 3080.
-func (f fleetGPUs) matchModels(kind string) []string {
-	want := normalizeModel(kind)
-	for _, maker := range []string{"nvidia", "geforce", "amd", "radeon"} {
-		if rest := strings.TrimPrefix(want, maker); rest != "" {
-			want = rest
-		}
+// matchModels lists the models that a Slurm GPU type stands for.
+func (f fleetGPUs) matchModels(kind string) (fit []string) {
+	var models []workload.ModelName
+	for _, model := range slices.Sorted(maps.Keys(f)) {
+		models = append(models, workload.ModelName(model))
 	}
-	var fit, whole []string
-	for model := range f {
-		if p, is := workload.PartOf(workload.ModelName(model)); is {
-			if namesPart(want, p) {
-				fit = append(fit, model)
-			}
-			continue
-		}
-		if want != "" && strings.Contains(normalizeModel(model), want) {
-			fit = append(fit, model)
-		}
-		if normalizeModel(model) == want {
-			whole = append(whole, model)
-		}
+	for _, model := range workload.MatchModels(workload.ModelName(kind), models) {
+		fit = append(fit, string(model))
 	}
-	if want != normalizeModel(kind) && whole != nil {
-		return whole // The driver's name means one model, not its larger variants.
+	if fit == nil {
+		return modelsContaining(kind, models)
+	}
+	return fit
+}
+
+// modelsContaining serves the scripts of earlier releases, whose type may be a piece of a word, as in a100-sxm. A piece
+// of a number would name another GPU.
+func modelsContaining(kind string, models []workload.ModelName) (fit []string) {
+	piece := strings.TrimPrefix(normalizeModel(kind), "nvidia")
+	if piece == "" {
+		return nil
+	}
+	isDigit := func(b byte) bool { return b >= '0' && b <= '9' }
+	for _, model := range models {
+		_, part := workload.PartOf(model)
+		_, rest, found := strings.Cut(normalizeModel(string(model)), piece)
+		cutsNumber := rest != "" && isDigit(rest[0]) && isDigit(piece[len(piece)-1])
+		if found && !part && !cutsNumber {
+			fit = append(fit, string(model))
+		}
 	}
 	return fit
 }
@@ -318,7 +322,7 @@ func (a *app) setRunUser(ctx context.Context, c *client.Client, j *slurm.Job) (f
 	return len(resp.GetPolicies()) > 0, nil
 }
 
-// normalizeModel keeps only letters and digits, in lower case, so that rtx3080 matches RTX 3080.
+// normalizeModel keeps only letters and digits, in lower case, as in the Slurm type rtx3080.
 func normalizeModel(s string) string {
 	return strings.Map(func(r rune) rune {
 		if (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') {

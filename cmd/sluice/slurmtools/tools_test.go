@@ -19,6 +19,7 @@ func TestSlurmNamesOfGPUs(t *testing.T) {
 	for typed, want := range map[string]string{
 		"rtx3080": "RTX 3080,RTX 3080 Ti", "nvidia_geforce_rtx_3080": "RTX 3080", "NVIDIA-GeForce-RTX-3080-Ti": "RTX 3080 Ti", "nvidia_a100-sxm4-40gb": "A100-SXM4-40GB",
 		"a100": "A100-SXM4-40GB", "tesla_v100-sxm2-16gb": "Tesla V100-SXM2-16GB", "nvidia": "", "h100": "",
+		"a10": "", "a100-sxm": "A100-SXM4-40GB", "a100_40gb": "A100-SXM4-40GB",
 	} {
 		got := f.matchModels(typed)
 		if len(got) == 2 && got[0] > got[1] {

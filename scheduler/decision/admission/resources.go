@@ -81,7 +81,7 @@ func (r *request) checkFits() error {
 	if (!r.checksRun() && !resized) || (r.isUpdate() && r.Job.Runs()) {
 		return nil
 	}
-	if err := r.view.Fits(r.Spec); err != nil {
+	if err := r.view.CheckGang(r.Spec); err != nil {
 		return err
 	}
 	return r.fleet.CheckFits(r.Spec)

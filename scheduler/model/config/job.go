@@ -45,7 +45,7 @@ type jobGroup struct {
 type jobGang struct {
 	GPUs    int         `doc:"gpus,int,required,the number of GPUs"`
 	PerNode int         `doc:"perNode,int,any spread,the exact number of GPUs on each node"`
-	Models  []string    `doc:"models,model,any GPU,the acceptable models"`
+	Models  []string    `doc:"models,model,any GPU,the acceptable models: a full name means that model alone, and whole words such as H100 mean all that have them at submission"`
 	Memory  int64       `doc:"memory,bytes,any,the minimum memory per GPU"`
 	Part    string      `doc:"part,text,a whole GPU,the minimum size of a GPU slice, as a percentage or memory size"`
 	Site    string      `doc:"site,name,any,the required site"`

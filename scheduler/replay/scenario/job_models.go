@@ -23,21 +23,12 @@ func chipOf(model workload.ModelName) string {
 	return cmp.Or(catalogue.Chip(name), name)
 }
 
-// modelsLike returns the models with a name's chip. Those that also have all its words, such as 80gb, go before.
+// modelsLike returns the models that a name stands for. A trace may come from another fleet, so the same chip will do.
 func modelsLike(name workload.ModelName, models []workload.ModelName) []workload.ModelName {
-	var sameChip, allWords []workload.ModelName
-	for _, model := range models {
-		words := wordsOf(string(model))
-		if !slices.ContainsFunc(wordsOf(string(name)), func(w string) bool { return !slices.Contains(words, w) }) {
-			allWords = append(allWords, model)
-		} else if chipOf(model) == chipOf(name) {
-			sameChip = append(sameChip, model)
-		}
+	if found := workload.MatchModels(name, models); len(found) > 0 {
+		return found
 	}
-	if len(allWords) > 0 {
-		return allWords
-	}
-	return sameChip
+	return slices.DeleteFunc(slices.Clone(models), func(model workload.ModelName) bool { return chipOf(model) != chipOf(name) })
 }
 
 // speedByPrice lets the price of a GPU-hour stand in for a missing speed. The planner pays a bid times the speed, so

@@ -77,6 +77,7 @@ func (l *loader) service(d *demand, from, until workload.Instant) (*replay.Servi
 		return nil, err
 	}
 	spec = spec.Default()
+	spec.Job.Gang.Models, _ = workload.ResolveModels(spec.Job.Gang.Models, l.gpuModels().names)
 	value := &spec.Job.Value
 	bid, converted := l.fx.convert(int64(value.Bid), cmp.Or(value.Currency, l.currency))
 	if !converted {
