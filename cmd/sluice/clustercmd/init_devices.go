@@ -132,6 +132,9 @@ func (r *rigAnswers) findMiners(v setupDialogue, m setup.Machine) error {
 			continue
 		}
 		v.printLine("Found the miner %s at %s.", miner.Name, miner.Program)
+		if warning := versionWarning(miner.Name, minerVersion(v.ctx, filepath.Join(m.Root, miner.Program), versionTimeout)); warning != "" {
+			v.printLine("%s", warning)
+		}
 		r.doc.Miners = append(r.doc.Miners, miner)
 		r.algorithms = append(r.algorithms, d.Miner.Algorithms...)
 	}

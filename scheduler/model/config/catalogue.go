@@ -23,3 +23,8 @@ func Catalogue() ([]Document, error) {
 	}
 	return miners, nil
 }
+
+// CatalogueVersions holds the release whose documentation each GPU miner of the catalogue follows.
+var CatalogueVersions = map[string]string{
+	"xmrig-cuda": "6.26.0", "trex": "0.26.8", "lolminer": "1.97", "gminer": "3.43", "rigel": "1.23.2", "bzminer": "24.0.1", "srbminer-gpu": "3.3",
+}
