@@ -2,6 +2,7 @@ package workload
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
@@ -45,7 +46,15 @@ type Serve struct {
 	// without such a change. Both stay empty for their defaults, which older servers can read.
 	Progress     []string      `json:"progress,omitempty" since:"14"`
 	StallTimeout time.Duration `json:"stall_timeout,omitempty" since:"14"`
+	// Probe is the path of a small real request, or NoProbe. With a ProbeBody it is a POST. Key names the variable
+	// that holds the replica's API key. All stay empty for the defaults of a known server.
+	Probe     string `json:"probe,omitempty" since:"15"`
+	ProbeBody string `json:"probe_body,omitempty" since:"15"`
+	Key       string `json:"key,omitempty" since:"15"`
 }
+
+// NoProbe turns Serve.Probe off.
+const NoProbe = "none"
 
 // Guest is another scheduler, to which a replica lends its node.
 type Guest string
@@ -104,6 +113,7 @@ const (
 	MaxLoad        = 1_000_000 // It bounds the load of one replica.
 	MaxLinger      = 24 * time.Hour
 	MaxLoadMetrics = 8
+	MaxProbeBody   = 4096 // It counts bytes.
 
 	MinStallTimeout = 5 * time.Second // A node samples progress once a second.
 )
@@ -273,7 +283,19 @@ func (s ServiceSpec) checkServe(bad func(path, format string, args ...any)) {
 	if s.Replicas.Min == 0 && s.Replicas.Max > 0 {
 		bad("replicas.min", "must be at least 1: only a running replica sees requests")
 	}
-	for _, p := range [][2]string{{"serve.ready", serve.Ready}, {"serve.metrics", serve.Metrics}} {
+	paths := [][2]string{{"serve.ready", serve.Ready}, {"serve.metrics", serve.Metrics}}
+	if serve.Probe != "" && serve.Probe != NoProbe {
+		paths = append(paths, [2]string{"serve.probe", serve.Probe})
+	} else if serve.ProbeBody != "" {
+		bad("serve.probeBody", "needs a path in serve.probe")
+	}
+	if body := serve.ProbeBody; body != "" && (len(body) > MaxProbeBody || !json.Valid([]byte(body))) {
+		bad("serve.probeBody", "must be JSON of at most %d bytes", MaxProbeBody)
+	}
+	if serve.Key != "" && !s.Job.Run.setsVariable(serve.Key) { // The text may be the key itself, so the error omits it.
+		bad("serve.key", "is no variable of job.run.secrets or job.run.env: write the name of the variable that holds the key")
+	}
+	for _, p := range paths {
 		if !urlPath.MatchString(p[1]) || strings.ContainsAny(p[1], "#%") {
 			bad(p[0], "%q is not a path: begin it with /, and use no blank, # or %%", p[1])
 		}
@@ -292,6 +314,14 @@ func (s ServiceSpec) checkServe(bad func(path, format string, args ...any)) {
 	if grace := s.Job.Checkpoint.Grace; serve.Unlist < 0 || serve.Unlist >= grace {
 		bad("serve.unlist", "must be shorter than job.checkpoint.grace, which is %s", FormatSpan(grace))
 	}
+}
+
+func (r Run) setsVariable(name string) bool {
+	_, plain := r.Env[name]
+	return plain || slices.ContainsFunc(r.Secrets, func(text string) bool {
+		use, err := ParseSecretUse(text)
+		return err == nil && use.Variable == name
+	})
 }
 
 func checkMetricNames(path string, names []string, bad func(path, format string, args ...any)) {

@@ -5,6 +5,7 @@ job:
   gang: {gpus: 1}
   run:
     command: [llama-server, --model, /models/chat.gguf, --parallel, "4", --metrics, --offline, --host, "{host}", --port, "{port}"]
+    # secrets: [llama-api-key] # llama-server then asks for this key, and the node's checks send it.
   checkpoint: {grace: 2m} # The longest answer must fit into this time.
   value: {bid: 2 USD/GPU-h}
 replicas: {min: 1, max: 4, each: 4, linger: 10m}

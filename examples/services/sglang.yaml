@@ -7,9 +7,10 @@ job:
     command: [python3, -m, sglang.launch_server, --model-path, /models/chat, --served-model-name, chat, --enable-metrics, --host, "{host}", --port, "{port}"]
     env:
       HF_HUB_OFFLINE: "1"
-      SGLANG_ENABLE_HEALTH_ENDPOINT_GENERATION: "0" # Otherwise each check of /health generates a token.
+      SGLANG_ENABLE_HEALTH_ENDPOINT_GENERATION: "0" # The probe below tests the engine, so /health need not generate a token every second.
   checkpoint: {grace: 2m} # The longest answer must fit into this time.
   value: {bid: 2 USD/GPU-h}
 replicas: {min: 1, max: 8, each: 16, linger: 10m}
 serve:
   load: ["sglang:num_running_reqs", "sglang:num_queue_reqs"]
+  probe: /health_generate # SGLang's own test of its engine.

@@ -61,6 +61,7 @@ func (w *world) hang(replica bool) string {
 	}
 	p := pick(w, victims).proc
 	p.hung, p.engine.deadlocks = w.now, p.pid%2 == 0
+	p.engine.hidesLoad = p.pid%4 == 0
 	w.note(processFault)
 	return lasts(fmt.Sprint("job ", p.run.Train.Job), w.lasting(3*time.Minute, 10*time.Minute, func() { p.hung = 0 }))
 }

@@ -47,3 +47,20 @@ func TestReplicasThatHangTogetherGoOneAtATime(t *testing.T) {
 		}
 	}
 }
+
+func TestReplicasThatFreezeWithoutLoadAreReplaced(t *testing.T) {
+	s := newServed(t, 3, 3)
+	for _, p := range s.serving(s.chat) {
+		p.hung, p.engine.deadlocks, p.engine.hidesLoad = s.now, true, true
+	}
+	s.playFor(4 * time.Minute)
+	s.wantServing(3)
+}
+
+func TestIdleReplicasWithAStaleLoadStay(t *testing.T) {
+	s := newServed(t, 2, 2)
+	s.chat.demand = 2
+	s.keepServing(2, 10*time.Second)
+	s.chat.demand = 0
+	s.keepServing(2, 3*time.Minute)
+}

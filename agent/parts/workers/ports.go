@@ -103,5 +103,6 @@ func (wp *Pool) AddServing(s *part.Start) error {
 	}
 	s.Spec.Listen = append(s.Spec.Listen, port)
 	s.Spec.Serve = &shim.Serve{Serve: *serve, Host: host, Port: port}
+	s.Spec.Serve.TakeKey(s.Spec.Env)
 	return nil
 }

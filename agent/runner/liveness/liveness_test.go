@@ -56,7 +56,11 @@ func TestVerdicts(t *testing.T) {
 			for range p.seconds {
 				now, counter = now+time.Second, counter+p.step
 				sample := Sample{Load: p.load, Progress: []float64{counter}, CountsSteps: !c.noCounter}
-				m.Observe(Check{Ready: p.ready, Metrics: p.metrics, Sample: sample, Clients: c.clients}, now)
+				clients := Connected
+				if c.clients && p.metrics == Silent {
+					clients = Waiting
+				}
+				m.Observe(Check{Ready: p.ready, Metrics: p.metrics, Sample: sample, Clients: clients}, now)
 			}
 			if got := verdict(m); got != p.want {
 				t.Errorf("%s, phase %d: got %s, want %s", name, i, got, p.want)
@@ -84,10 +88,53 @@ func TestArrivalsAndUse(t *testing.T) {
 			if c.counter != nil {
 				sample.Progress = c.counter[i : i+1]
 			}
-			m.Observe(Check{Ready: OK, Metrics: OK, Sample: sample}, time.Duration(i)*time.Second)
+			m.Observe(Check{Ready: OK, Metrics: OK, Sample: sample, Clients: Connected}, time.Duration(i)*time.Second)
 		}
 		if got := m.status; got.Arrivals != c.arrivals || got.Unused != c.unused {
 			t.Errorf("%s: got %d arrivals and unused %t, want %d and %t", name, got.Arrivals, got.Unused, c.arrivals, c.unused)
+		}
+	}
+}
+
+func TestEvidenceFromOutsideTheEngine(t *testing.T) {
+	for name, c := range map[string]struct {
+		load     int64
+		step     float64
+		clients  Clients
+		probe    Probe
+		want     string
+		wantLoad int64
+	}{
+		"frozen, and clients wait":       {0, 0, Waiting, ProbeRefused, "hangs", 0},
+		"frozen, and streams have begun": {0, 0, Connected, ProbeWaits, "hangs", 0},
+		"frozen, and clients have left":  {3, 0, NoClients, ProbeWaits, "hangs", 0},
+		"idle keep-alive":                {0, 0, Connected, ProbeRefused, "ready", 0},
+		"stale load":                     {3, 0, NoClients, ProbeRefused, "ready", 0},
+		"stale load and keep-alive":      {3, 0, Connected, ProbePassed, "unproven", 3},
+		"half a request":                 {0, 0, Waiting, ProbePassed, "unproven", 0},
+		"busy":                           {1280, 1, Waiting, ProbeWaits, "ready", 1280},
+		"busy without connections":       {3, 1, NoClients, ProbeWaits, "ready", 3},
+	} {
+		var m Monitor
+		for second := range 105 {
+			check := Check{Ready: OK, Metrics: OK, Clients: c.clients, Sample: Sample{c.load, []float64{c.step * float64(second)}, true}}
+			if m.WantsProbe() {
+				check.Probe = c.probe
+			}
+			m.Observe(check, time.Duration(second)*time.Second)
+		}
+		if got := verdict(&m); got != c.want || m.status.Load != c.wantLoad {
+			t.Errorf("%s: got %s with load %d, want %s with %d", name, got, m.status.Load, c.want, c.wantLoad)
+		}
+	}
+}
+
+func TestAProbeIsNoUse(t *testing.T) {
+	var m Monitor
+	for i, probe := range []Probe{NotProbed, ProbeWaits, ProbePassed, NotProbed} {
+		check := Check{Ready: OK, Metrics: OK, Probe: probe, Sample: Sample{0, []float64{float64(i)}, true}}
+		if got := m.Observe(check, time.Duration(i)*time.Second); !got.Unused || got.Arrivals != 0 {
+			t.Errorf("check %d: got %+v, want it unused and no arrivals", i, got)
 		}
 	}
 }

@@ -4,12 +4,9 @@ package shim
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
-	"strconv"
 	"sync"
 	"time"
 
@@ -25,6 +22,8 @@ type Serve struct {
 	workload.Serve
 	Host string `json:"host"`
 	Port int    `json:"port"`
+	// Token is the value of the variable Key. That of a secret is added in the shim, and reaches no file.
+	Token string `json:"token,omitempty"`
 }
 
 const (
@@ -51,7 +50,10 @@ type server struct {
 	client *http.Client
 	began  time.Time
 	// pending delivers the metrics that a check has requested. A slow answer outlasts its check, and counts in a later one.
-	pending chan metricsResult
+	pending   chan metricsResult
+	sampledAt time.Time           // The metrics last answered then.
+	probing   chan liveness.Probe // It delivers the end of the probe that is under way.
+	ownPorts  sync.Map            // Its keys are the local ports of the shim's open requests.
 
 	mu      sync.Mutex
 	monitor liveness.Monitor
@@ -103,7 +105,7 @@ func (s *server) watch(stopped <-chan struct{}) {
 
 // check asks once for readiness and metrics, and reports whether the replica is ready.
 func (s *server) check() bool {
-	c := s.probe()
+	c := s.ask()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.closed {
@@ -119,8 +121,8 @@ func (s *server) served() bool {
 	return s.monitor.Served()
 }
 
-// probe makes the requests of one check.
-func (s *server) probe() liveness.Check {
+// ask makes the requests of one check.
+func (s *server) ask() liveness.Check {
 	err := s.get(s.Ready, checkTimeout, func(*http.Response) error { return nil })
 	c := liveness.Check{Ready: answerOf(err)}
 	if c.Ready == liveness.Absent || (err != nil && !s.served()) {
@@ -128,19 +130,25 @@ func (s *server) probe() liveness.Check {
 		return c
 	}
 	if !s.snapshot().Ready {
-		if err := checkListener(s.Port, s.owner); err != nil {
+		if err := checkListener(socketTable(), s.Port, s.owner); err != nil {
 			return liveness.Check{Ready: liveness.Absent, Note: err.Error()}
 		}
 	}
+	c.Probe = s.probe(c.Ready)
 	wait := checkTimeout
 	if c.Ready == liveness.Silent {
 		wait = metricsWait
 	}
 	metrics := s.awaitMetrics(wait)
 	c.Metrics, c.Sample = answerOf(metrics.err), metrics.sample
-	if s.pending != nil {
-		c.Clients = countConnections(socketTable(), s.Port) > 1 // One is the pending request.
+	if c.Metrics != liveness.Silent {
+		s.sampledAt = time.Now()
 	}
+	var silence time.Duration
+	if c.Ready == liveness.Silent {
+		silence = time.Since(s.sampledAt)
+	}
+	c.Clients = s.clients(silence)
 	if problem := cmp.Or(err, metrics.err); problem != nil {
 		c.Note = problem.Error()
 	} else if len(s.Progress) > 0 && !c.Sample.CountsSteps {
@@ -197,29 +205,6 @@ func (s *server) hangs() bool {
 	return s.monitor.Hangs()
 }
 
-// get requests a path, and passes an answer with status 200 to read. Its errors hold no text of the server's.
-func (s *server) get(path string, timeout time.Duration, read func(*http.Response) error) error {
-	address := net.JoinHostPort(s.Host, strconv.Itoa(s.Port))
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
-	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, nil)
-	if err != nil {
-		return err
-	}
-	response, err := s.client.Do(request)
-	if errors.Is(err, unix.ECONNREFUSED) {
-		return fmt.Errorf("%w on %s", errNotListening, address)
-	}
-	if err != nil {
-		return fmt.Errorf("%s %w on %s", path, errNoAnswer, address)
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answers %d", path, response.StatusCode)
-	}
-	return read(response)
-}
-
 // sample reads the replica's metrics. With an error, the load is -1.
 func (s *server) sample(timeout time.Duration) (sample liveness.Sample, err error) {
 	err = s.get(s.Metrics, timeout, func(r *http.Response) (err error) {
@@ -249,10 +234,10 @@ func (s *server) drain(deadline time.Time) bool {
 	quietSince := time.Now()
 	for time.Now().Before(deadline) {
 		sample, err := s.sample(min(s.metricsTimeout(), time.Until(deadline)))
-		load := sample.Load
+		c := liveness.Check{Ready: liveness.OK, Metrics: answerOf(err), Sample: sample, Clients: s.clients(0)}
 		s.mu.Lock()
+		load := s.monitor.Observe(c, time.Since(s.began)).Load
 		s.status.Load = load
-		s.monitor.Observe(liveness.Check{Ready: liveness.OK, Metrics: answerOf(err), Sample: sample}, time.Since(s.began))
 		s.mu.Unlock()
 		switch {
 		case errors.Is(err, errNotListening):

@@ -59,11 +59,11 @@ func isPriorityTotal(name, line string) bool {
 
 // checkListener refuses a port on which another account listens. Jobs share the node's addresses,
 // so another tenant's job could take the port while the replica starts, and would get its requests.
-func checkListener(port int, owner Reach) error {
+func checkListener(table string, port int, owner Reach) error {
 	if !owner.Switch || owner.UID == 0 {
 		return nil
 	}
-	if hasForeignListener(socketTable(), port, owner.UID) {
+	if hasForeignListener(table, port, owner.UID) {
 		return fmt.Errorf("another account listens on port %d", port)
 	}
 	return nil
@@ -76,30 +76,21 @@ func socketTable() string {
 	return string(v4) + string(v6)
 }
 
-// These are the states of a socket in that table.
-const (
-	socketEstablished = "01"
-	socketListening   = "0A"
-)
-
-// socketOwners lists the account of each socket with a local port and a state.
-func socketOwners(table string, port int, state string) (uids []string) {
+// listenerOwners lists the account of each socket that listens on a port.
+func listenerOwners(table string, port int) (uids []string) {
+	const listening = "0A"
 	const addressField, stateField, accountField = 1, 3, 7
 	suffix := fmt.Sprintf(":%04X", port)
 	for line := range strings.Lines(table) {
 		f := strings.Fields(line)
-		if len(f) > accountField && f[stateField] == state && strings.HasSuffix(f[addressField], suffix) {
+		if len(f) > accountField && f[stateField] == listening && strings.HasSuffix(f[addressField], suffix) {
 			uids = append(uids, f[accountField])
 		}
 	}
 	return uids
 }
 
-func countConnections(table string, port int) int {
-	return len(socketOwners(table, port, socketEstablished))
-}
-
 // hasForeignListener reads a table in the form of /proc/net/tcp.
 func hasForeignListener(table string, port int, uid uint32) bool {
-	return slices.ContainsFunc(socketOwners(table, port, socketListening), func(owner string) bool { return owner != fmt.Sprint(uid) })
+	return slices.ContainsFunc(listenerOwners(table, port), func(owner string) bool { return owner != fmt.Sprint(uid) })
 }

@@ -138,12 +138,15 @@ func begin(dir string) (*keeper, error) {
 	if k.spec.Secrets {
 		k.priv = os.NewFile(SecretsFD, "secrets")
 	}
-	if k.spec.Secrets && k.spec.Steps {
+	if k.spec.Secrets && (k.spec.Steps || k.spec.Serve != nil) {
 		secrets, err := readSecrets(k.priv)
 		if err != nil {
 			return nil, err
 		}
 		k.registry = secrets.Registry
+		if k.spec.Serve != nil {
+			k.spec.Serve.TakeKey(secrets.Env)
+		}
 	}
 	if k.spec.Deadline <= 0 {
 		return nil, fmt.Errorf("spec has no lease")

@@ -46,6 +46,10 @@ type serviceServe struct {
 
 	Progress     []string      `doc:"progress,word,those of vLLM or SGLang or llama-server,the metrics of which at least one changes while the replica works on a request"`
 	StallTimeout time.Duration `doc:"stallTimeout,span,90s; none for an idle replica,how long a replica may hold requests or fail its checks without progress"`
+
+	Probe     string `doc:"probe,word,that of vLLM or SGLang or llama-server,the path of a small real request that tests an engine without progress; none sends no such request"`
+	ProbeBody string `doc:"probeBody,text,a GET request,the JSON that the probe posts"`
+	Key       string `doc:"key,word,VLLM_API_KEY or LLAMA_API_KEY for those servers,the variable of job.run.secrets or job.run.env whose value all checks send as a bearer token"`
 }
 
 type serviceLend struct {
@@ -143,7 +147,8 @@ func (d serviceDoc) spec() workload.ServiceSpec {
 	}
 	s := workload.ServiceSpec{Job: job.spec(), Replicas: d.scaling()}
 	if v := d.Serve; v != nil {
-		s.Serve = &workload.Serve{Ready: v.Ready, Metrics: v.Metrics, Load: v.Load, Unlist: v.Unlist, Progress: v.Progress, StallTimeout: v.StallTimeout}
+		s.Serve = &workload.Serve{Ready: v.Ready, Metrics: v.Metrics, Load: v.Load, Unlist: v.Unlist, Progress: v.Progress, StallTimeout: v.StallTimeout,
+			Probe: v.Probe, ProbeBody: v.ProbeBody, Key: v.Key}
 	}
 	if l := d.Lend; l != nil {
 		s.Lend = &workload.Lend{To: l.To}
