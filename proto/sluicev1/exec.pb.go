@@ -247,11 +247,12 @@ type CheckpointRead struct {
 	WholeDir bool                   `protobuf:"varint,136,opt,name=whole_dir,json=wholeDir,proto3" json:"whole_dir,omitempty"` // with folder: asks for all of the checkpoint directory
 	Extended bool                   `protobuf:"varint,141,opt,name=extended,proto3" json:"extended,omitempty"`                 // as in ReadJobFilesRequest
 	// The server fills in the rest from the job.
-	Epoch         uint64 `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Dir           string `protobuf:"bytes,8,opt,name=dir,proto3" json:"dir,omitempty"`
-	Tenant        string `protobuf:"bytes,9,opt,name=tenant,proto3" json:"tenant,omitempty"`
-	Account       string `protobuf:"bytes,10,opt,name=account,proto3" json:"account,omitempty"`
-	Root          bool   `protobuf:"varint,11,opt,name=root,proto3" json:"root,omitempty"`
+	Epoch         uint64   `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Dir           string   `protobuf:"bytes,8,opt,name=dir,proto3" json:"dir,omitempty"`
+	Tenant        string   `protobuf:"bytes,9,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Account       string   `protobuf:"bytes,10,opt,name=account,proto3" json:"account,omitempty"`
+	Root          bool     `protobuf:"varint,11,opt,name=root,proto3" json:"root,omitempty"`
+	Groups        []string `protobuf:"bytes,110,rep,name=groups,proto3" json:"groups,omitempty"` // the account's supplementary groups
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -384,6 +385,13 @@ func (x *CheckpointRead) GetRoot() bool {
 	return false
 }
 
+func (x *CheckpointRead) GetGroups() []string {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
 // JobFiles names a file or folder of a job. Files travel as a tar archive, whose first entry is that file
 // or folder. An entry "." stands for a folder's content without the folder.
 type JobFiles struct {
@@ -392,15 +400,16 @@ type JobFiles struct {
 	Path  string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"` // relative to the job's folder; "~" is its home
 	Node  string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"` // empty = the job's first
 	// The server fills in the rest from the job.
-	Action        string `protobuf:"bytes,4,opt,name=action,proto3" json:"action,omitempty"` // read | read-checkpoint | write | move
-	Attempt       int32  `protobuf:"varint,5,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Tenant        string `protobuf:"bytes,6,opt,name=tenant,proto3" json:"tenant,omitempty"`
-	Account       string `protobuf:"bytes,7,opt,name=account,proto3" json:"account,omitempty"`
-	Root          bool   `protobuf:"varint,8,opt,name=root,proto3" json:"root,omitempty"`
-	CheckpointDir string `protobuf:"bytes,9,opt,name=checkpoint_dir,json=checkpointDir,proto3" json:"checkpoint_dir,omitempty"`
-	Epoch         uint64 `protobuf:"varint,10,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Extended      bool   `protobuf:"varint,21,opt,name=extended,proto3" json:"extended,omitempty"` // as in ReadJobFilesRequest
-	Snapshot      bool   `protobuf:"varint,22,opt,name=snapshot,proto3" json:"snapshot,omitempty"` // the job has run.code
+	Action        string   `protobuf:"bytes,4,opt,name=action,proto3" json:"action,omitempty"` // read | read-checkpoint | write | move
+	Attempt       int32    `protobuf:"varint,5,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Tenant        string   `protobuf:"bytes,6,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Account       string   `protobuf:"bytes,7,opt,name=account,proto3" json:"account,omitempty"`
+	Root          bool     `protobuf:"varint,8,opt,name=root,proto3" json:"root,omitempty"`
+	CheckpointDir string   `protobuf:"bytes,9,opt,name=checkpoint_dir,json=checkpointDir,proto3" json:"checkpoint_dir,omitempty"`
+	Epoch         uint64   `protobuf:"varint,10,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Extended      bool     `protobuf:"varint,21,opt,name=extended,proto3" json:"extended,omitempty"` // as in ReadJobFilesRequest
+	Snapshot      bool     `protobuf:"varint,22,opt,name=snapshot,proto3" json:"snapshot,omitempty"` // the job has run.code
+	Groups        []string `protobuf:"bytes,110,rep,name=groups,proto3" json:"groups,omitempty"`     // the account's supplementary groups
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -517,6 +526,13 @@ func (x *JobFiles) GetSnapshot() bool {
 		return x.Snapshot
 	}
 	return false
+}
+
+func (x *JobFiles) GetGroups() []string {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
 }
 
 type ReadJobFilesRequest struct {
@@ -1547,7 +1563,7 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	"checkpoint\x12,\n" +
 	"\x05files\x18\x82\x01 \x01(\v2\x13.sluice.v1.JobFilesH\x00R\x05files\x12$\n" +
 	"\finput_sha256\x18\x83\x01 \x01(\fH\x00R\vinputSha256B\x06\n" +
-	"\x04body\"\xd8\x02\n" +
+	"\x04body\"\xf0\x02\n" +
 	"\x0eCheckpointRead\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x05R\aattempt\x12\x16\n" +
@@ -1563,7 +1579,8 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	"\x06tenant\x18\t \x01(\tR\x06tenant\x12\x18\n" +
 	"\aaccount\x18\n" +
 	" \x01(\tR\aaccount\x12\x12\n" +
-	"\x04root\x18\v \x01(\bR\x04root\"\xaf\x02\n" +
+	"\x04root\x18\v \x01(\bR\x04root\x12\x16\n" +
+	"\x06groups\x18n \x03(\tR\x06groups\"\xc7\x02\n" +
 	"\bJobFiles\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x12\n" +
@@ -1577,7 +1594,8 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	"\x05epoch\x18\n" +
 	" \x01(\x04R\x05epoch\x12\x1a\n" +
 	"\bextended\x18\x15 \x01(\bR\bextended\x12\x1a\n" +
-	"\bsnapshot\x18\x16 \x01(\bR\bsnapshot\"\x89\x01\n" +
+	"\bsnapshot\x18\x16 \x01(\bR\bsnapshot\x12\x16\n" +
+	"\x06groups\x18n \x03(\tR\x06groups\"\x89\x01\n" +
 	"\x13ReadJobFilesRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x12\n" +
