@@ -110,6 +110,8 @@ type TrainOrder struct {
 	// where the job names nobody. Root says that the policy means it to be root.
 	Account string `json:"account,omitempty"`
 	Root    bool   `json:"root,omitempty"`
+	// Groups are the account's supplementary groups, by name or number.
+	Groups []string `json:"groups,omitempty"`
 	// Isolation of its processes, of tenant and job together; empty =
 	// ProfileTraining.
 	Isolation Profile `json:"isolation,omitempty"`

@@ -95,6 +95,7 @@ type CopyOrder struct {
 	Tenant  TenantName `json:"tenant"`
 	Account string     `json:"account,omitempty"`
 	Root    bool       `json:"root,omitempty"`
+	Groups  []string   `json:"groups,omitempty"`
 
 	CheckpointDir string `json:"checkpoint_dir,omitempty"`
 	Epoch         Epoch  `json:"epoch,omitempty"`

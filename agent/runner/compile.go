@@ -40,7 +40,7 @@ func (r *Runner) compile(spec Spec) (shim.Spec, error) {
 	for _, part := range spec.view.parts() {
 		file.Reach.Doors = append(file.Reach.Doors, part.Host)
 	}
-	file.Folder, file.Notice = spec.Folder, spec.Notice
+	file.Folder, file.Notice = spec.Folder, spec.Notice+missingGroupNotice(account.Reach, spec.Access.Nodes)
 	if spec.Cache {
 		file.Cache = filepath.Dir(spec.view.cache.Host)
 	}
@@ -96,15 +96,19 @@ func (r *Runner) accountOf(spec Spec) (runsAs, error) {
 		return runsAs{home: os.Getenv("HOME")}, nil
 	}
 	a, err := account(spec.User, spec.Root)
+	if err != nil {
+		return runsAs{}, err
+	}
+	groups, err := lookupGroups(spec.Groups, spec.Root)
 	switch {
 	case err != nil:
 		return runsAs{}, err
 	case int(a.uid) == os.Geteuid():
-		return runsAs{name: spec.User, home: a.home}, nil
+		return runsAs{name: spec.User, home: a.home}, checkAgentHas(groups)
 	case os.Geteuid() != 0:
 		return runsAs{}, workload.Errorf(workload.Denied, "cannot run as %s: the agent is not root", spec.User)
 	}
-	return runsAs{shim.Reach{Switch: true, UID: a.uid, GID: a.gid}, spec.User, a.home}, nil
+	return runsAs{shim.Reach{Switch: true, UID: a.uid, GID: a.gid, Groups: groups}, spec.User, a.home}, nil
 }
 
 // scope tells the cgroups of two agents on one machine apart.

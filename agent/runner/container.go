@@ -60,7 +60,7 @@ type container struct {
 
 func (r *Runner) container(dir, work string, image oci.Image, spec Spec, file shim.Spec) (c container, err error) {
 	p, ok := profiles[cmp.Or(spec.Profile, workload.ProfileTraining)]
-	if !ok && spec.Profile != workload.ProfileOpen {
+	if !ok {
 		return c, workload.Errorf(workload.Invalid, "unknown isolation profile %q", spec.Profile)
 	}
 	// The store's directories are the digest's; an alias leads to one.
@@ -91,6 +91,7 @@ func (r *Runner) container(dir, work string, image oci.Image, spec Spec, file sh
 	if c.Edits, err = oci.DeviceEdits(image, r.config.Dev, spec.Access, spec.UUIDs); err != nil {
 		return c, err
 	}
+	c.Edits.Groups = slices.Concat(c.Edits.Groups, file.Reach.Groups)
 	if len(spec.Access.Nodes) > 0 && !p.net {
 		if err := c.Edits.RDMA(r.config.Dev); err != nil {
 			return c, err

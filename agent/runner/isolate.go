@@ -44,6 +44,7 @@ const unlimited = -1
 var profiles = map[workload.Profile]profile{
 	// Pinned host memory is what CUDA and NCCL move data through: no limit of
 	// locked memory makes sense for them.
+	workload.ProfileOpen:     {files: 1 << 20, locked: unlimited, pids: workload.MaxProcesses},
 	workload.ProfileTraining: {filter: shim.FilterTraining, files: 1 << 20, locked: unlimited, pids: workload.MaxProcesses},
 	workload.ProfileSealed:   {filter: shim.FilterStrict, net: true, private: true, files: 1 << 16, locked: unlimited, pids: workload.MaxProcesses},
 	workload.ProfileStrict:   {filter: shim.FilterStrict, confined: true, private: true, files: 1 << 14, locked: unlimited, pids: 1 << 12},
@@ -58,24 +59,22 @@ var readable = []string{"/bin", "/sbin", "/usr", "/lib", "/lib32", "/lib64", "/l
 // are further bounded by their modes, by the mask, and by what NoCaps took.
 var writable = []string{"/dev", "/tmp", "/var/tmp"}
 
-// isolate turns a profile into what the shim applies here. A nil result means
-// that the profile asks for nothing.
+// isolate turns a profile into what the shim applies here.
 func (r *Runner) isolate(spec Spec, file shim.Spec, work string) (*shim.Isolation, error) {
 	name := spec.Profile
 	if name == "" {
 		name = workload.ProfileTraining
-	}
-	if name == workload.ProfileOpen {
-		if spec.SHA256 != "" { // the guard is who opens and compares it
-			return &shim.Isolation{Profile: string(name), Files: unlimited, Locked: unlimited, Core: unlimited, PIDs: r.Available().PIDs}, nil
-		}
-		return nil, nil
 	}
 	p, ok := profiles[name]
 	if !ok {
 		return nil, workload.Errorf(workload.Invalid, "unknown isolation profile %q", name)
 	}
 	a := r.Available()
+	if name == workload.ProfileOpen {
+		nameless := file.Switch && spec.User == "" && spec.Tenant != "" // It gets mounts only for nameAccount.
+		return &shim.Isolation{Profile: string(name), PIDs: a.PIDs && spec.SHA256 != "", Mounts: a.Mounts && nameless,
+			Files: p.files, Locked: p.locked, Core: shim.Inherited}, nil
+	}
 	if p.net && !a.Net {
 		return nil, workload.Errorf(workload.Unavailable, "profile %s needs a network namespace, which does not work on this node", name).Hint("%s", a.Note)
 	}
@@ -97,7 +96,7 @@ func (r *Runner) isolate(spec Spec, file shim.Spec, work string) (*shim.Isolatio
 			i.Private = []string{"/tmp", "/var/tmp"}
 		}
 		i.Keep = slices.Concat(paths, spec.Keep, []string{work, spec.Checkpoints})
-		i.Mask = spec.Access.Foreign
+		i.Mask = nodesToMask(a, spec.Access.Foreign)
 		i.Binds = spec.view.mounts()
 		if len(i.Binds) == 0 { // The job sees them where they lie.
 			for _, part := range spec.view.parts() {
@@ -122,6 +121,15 @@ func (r *Runner) isolate(spec Spec, file shim.Spec, work string) (*shim.Isolatio
 	}
 	i.Keep = slices.DeleteFunc(i.Keep, func(s string) bool { return s == "" })
 	return i, nil
+}
+
+// nodesToMask returns the foreign nodes that no cgroup refuses. A mask is the last resort: no container runtime leaves
+// a plain file in a GPU's place, and NCCL ends if NVML counts a GPU that it cannot open.
+func nodesToMask(a shim.Available, foreign []string) []string {
+	return slices.DeleteFunc(slices.Clone(foreign), func(node string) bool {
+		info, err := os.Stat(node)
+		return a.DeviceRules && err == nil && info.Mode()&fs.ModeCharDevice != 0
+	})
 }
 
 // threadNames returns the part of /proc that a confined program may write. Since driver 570, CUDA fails

@@ -296,6 +296,13 @@ func TestOnlyAssignedGPUNodesOpen(t *testing.T) {
 	got := tryOut(t, r, s, node("nvidia0"), node("nvidia1"), node("nvidia2"), node("nvidiactl"))
 	refused(t, got, node("nvidia0"), node("nvidia1"))
 	allowed(t, got, node("nvidia2"), node("nvidiactl"))
+	a := r.Available()
+	if got, want := got[node("nvidia0")], unix.EPERM.Error(); a.DeviceRules && got != want {
+		t.Errorf("got %q, want the cgroup's %q", got, want)
+	}
+	a.DeviceRules = false
+	r = newRunnerWith(t, Config{Root: t.TempDir(), Dev: dev, Available: &a})
+	refused(t, tryOut(t, r, s, node("nvidia0")), node("nvidia0"))
 }
 
 func TestSealedJobHasNoNetwork(t *testing.T) {

@@ -73,6 +73,8 @@ type Spec struct {
 	// UID is an account without a name, for itself also the group; 0, and where
 	// the agent is not root, stands for the agent's own.
 	UID uint32
+	// Groups are the supplementary groups of User, by name or number.
+	Groups []string
 	// Root says that User may be root.
 	Root    bool
 	Profile workload.Profile // empty = training
@@ -293,7 +295,7 @@ func (r *Runner) launch(ctx context.Context, dir string, spec Spec, file shim.Sp
 	} else {
 		file.Isolate, err = r.isolate(spec, file, work)
 	}
-	if err == nil && spec.Image == "" && spec.User == "" && file.Isolate != nil && file.Isolate.Mounts { // The node knows a named user.
+	if err == nil && spec.Image == "" && spec.User == "" && file.Isolate.Mounts { // The node knows a named user.
 		var names []workload.Mount
 		names, err = nameAccount(dir, "/", file, valueOf(file.Env, "HOME"))
 		file.Isolate.Binds = append(file.Isolate.Binds, names...)
@@ -336,7 +338,7 @@ func (r *Runner) launch(ctx context.Context, dir string, spec Spec, file shim.Sp
 	}
 	// A session of its own: a terminal's Ctrl-C must not reach it.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if file.Isolate != nil {
+	if spec.Profile != workload.ProfileOpen || file.Isolate.PIDs {
 		shim.Namespaces(cmd.SysProcAttr, r.Available())
 	}
 	settled, err := shim.Settle(cmd.SysProcAttr)

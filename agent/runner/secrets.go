@@ -20,7 +20,7 @@ func (r *Runner) prepareSecrets(spec Spec, file *shim.Spec, work string) (*os.Fi
 	}
 	file.Secrets = true
 	if len(spec.Secrets.Files) > 0 {
-		if file.Isolate != nil && file.Isolate.Mounts {
+		if file.Isolate.Mounts {
 			file.SecretsDir = filepath.Join(work, "secrets")
 			if err := os.Mkdir(file.SecretsDir, 0o700); err != nil {
 				return nil, err

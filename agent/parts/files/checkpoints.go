@@ -26,6 +26,7 @@ type checkpointDir struct {
 	Dir     string              `json:"dir"`
 	Account string              `json:"account,omitempty"`
 	Root    bool                `json:"root,omitempty"`
+	Groups  []string            `json:"groups,omitempty"`
 	// Legacy lets the agent create the directory as root, where the first releases look for it.
 	Legacy bool `json:"legacy,omitempty"`
 }
@@ -35,11 +36,11 @@ func checkpointDirOf(order workload.TrainOrder) checkpointDir {
 	// Those releases had no default directory. A limit on the disk counts only the tenant's own directory.
 	asReleased := filepath.IsAbs(dir) || (dir != "" && order.Disk == workload.DiskLimit{})
 	return checkpointDir{Job: order.Job, Tenant: order.Spec.Default().Tenant, Dir: training.CheckpointDir(order), Account: order.Account, Root: order.Root,
-		Legacy: asReleased && order.Keeps(legacy.RootCheckpointDirs)}
+		Groups: order.Groups, Legacy: asReleased && order.Keeps(legacy.RootCheckpointDirs)}
 }
 
 func (fm *Manager) openSaves(d checkpointDir) (*runner.Saves, error) {
-	spec := runner.Spec{User: d.Account, Root: d.Root}
+	spec := runner.Spec{User: d.Account, Root: d.Root, Groups: d.Groups}
 	if fm.OwnAccounts {
 		spec.UID = d.Tenant.Account()
 	}

@@ -45,7 +45,8 @@ func (fm *Manager) packCopy(w io.Writer, order workload.CopyOrder, done *pb.Fini
 		folder.Sparse = true
 		return folder.Pack(w)
 	}
-	saves, err := fm.openSaves(checkpointDir{Job: order.Job, Tenant: order.Tenant, Dir: order.CheckpointDir, Account: order.Account, Root: order.Root})
+	saves, err := fm.openSaves(checkpointDir{Job: order.Job, Tenant: order.Tenant, Dir: order.CheckpointDir,
+		Account: order.Account, Root: order.Root, Groups: order.Groups})
 	if err != nil {
 		return err
 	}

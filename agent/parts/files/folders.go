@@ -65,7 +65,7 @@ func (fm *Manager) fetchCheckpointDir(order workload.TrainOrder) error {
 // sendCheckpointDir answers the request of fetchCheckpointDir, and returns the archive's digest.
 func (v *visit) sendCheckpointDir(job workload.JobID, req *pb.JobFiles) ([]byte, error) {
 	saves, err := v.manager.openSaves(checkpointDir{Job: job, Tenant: workload.TenantName(req.GetTenant()), Dir: req.GetCheckpointDir(),
-		Account: req.GetAccount(), Root: req.GetRoot()})
+		Account: req.GetAccount(), Root: req.GetRoot(), Groups: req.GetGroups()})
 	if err != nil {
 		return nil, err
 	}

@@ -341,7 +341,7 @@ func (r *checkpointReader) next() (piece, digest []byte, err error) {
 func (fm *Manager) SendCheckpoint(stream pb.AgentService_AttendClient, req *pb.CheckpointRead) *pb.VisitEnd {
 	v := &visit{manager: fm, stream: stream}
 	saves, err := fm.openSaves(checkpointDir{Job: workload.JobID(req.GetJob()), Tenant: workload.TenantName(req.GetTenant()), Dir: req.GetDir(),
-		Account: req.GetAccount(), Root: req.GetRoot()})
+		Account: req.GetAccount(), Root: req.GetRoot(), Groups: req.GetGroups()})
 	if err != nil {
 		return &pb.VisitEnd{Error: part.FaultOf(err)}
 	}

@@ -40,11 +40,16 @@ func newTransfers() transfers {
 	return transfers{running: map[transferKey]*backgroundTransfer{}, fetches: make(chan struct{}, 2), uploads: make(chan struct{}, 1), finished: make(chan struct{}, 1)}
 }
 
-// transferKey has one of its fields.
-type transferKey struct {
+// transferOrder has one of its fields.
+type transferOrder struct {
 	fetch workload.FetchOrder
 	copy  workload.CopyOrder
 }
+
+// transferKey spells out a whole order, so that any change begins a new transfer.
+type transferKey string
+
+func (o transferOrder) key() transferKey { return transferKey(fmt.Sprintf("%#v", o)) }
 
 type backgroundTransfer struct {
 	cancel context.CancelFunc
@@ -58,44 +63,46 @@ func (fm *Manager) syncTransfers() {
 	if state.Plan == nil {
 		return
 	}
-	used, wanted, ordered := state.InputsInUse(), map[workload.InputKey]bool{}, map[transferKey]bool{}
+	used, wanted, ordered := state.InputsInUse(), map[workload.InputKey]bool{}, map[transferKey]transferOrder{}
 	if order := state.Plan.Data; order != nil {
 		for _, f := range order.Fetch {
-			wanted[f.Key()], ordered[transferKey{fetch: f}] = true, true
+			o := transferOrder{fetch: f}
+			wanted[f.Key()], ordered[o.key()] = true, o
 		}
 		for _, c := range order.Copies {
 			if state.MayCopy(c) {
-				ordered[transferKey{copy: c}] = true
+				o := transferOrder{copy: c}
+				ordered[o.key()] = o
 			}
 		}
 	}
 	fm.Runner.KeepInputs(used, wanted)
 	for key, t := range fm.transfers.running {
-		if !ordered[key] {
+		if _, stays := ordered[key]; !stays {
 			t.cancel()
 			delete(fm.transfers.running, key)
 		}
 	}
-	for key := range ordered {
+	for key, order := range ordered {
 		if fm.transfers.running[key] == nil {
 			ctx, cancel := context.WithCancel(fm.Context())
 			t := &backgroundTransfer{cancel: cancel}
 			fm.transfers.running[key] = t
-			fm.Go(func() { fm.runTransfer(ctx, key, t) })
+			fm.Go(func() { fm.runTransfer(ctx, order, t) })
 		}
 	}
 }
 
 // runTransfer works until its order is withdrawn. A fetch goes on after its success, as a full disk may evict the input.
-func (fm *Manager) runTransfer(ctx context.Context, key transferKey, t *backgroundTransfer) {
-	isCopy := key.copy.Job != 0
-	dir, upload := cmp.Or(key.copy.Dir, key.fetch.Tree.Dir), cmp.Or(key.copy.Upload, key.fetch.Tree.Upload)
+func (fm *Manager) runTransfer(ctx context.Context, order transferOrder, t *backgroundTransfer) {
+	isCopy := order.copy.Job != 0
+	dir, upload := cmp.Or(order.copy.Dir, order.fetch.Tree.Dir), cmp.Or(order.copy.Upload, order.fetch.Tree.Upload)
 	for pause := time.Duration(0); pace.Sleep(ctx, pause); {
 		var err error
 		if isCopy {
-			err = fm.uploadCopy(ctx, key.copy)
+			err = fm.uploadCopy(ctx, order.copy)
 		} else {
-			err = fm.fetchInput(ctx, key.fetch)
+			err = fm.fetchInput(ctx, order.fetch)
 		}
 		if err == nil || ctx.Err() != nil {
 			t.fault.Store(nil)

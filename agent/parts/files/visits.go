@@ -110,7 +110,8 @@ func inputsToMark(folder runner.Folder, req *pb.JobFiles) filetree.Inputs {
 
 // inCheckpoint calls use in the directory of one attempt's checkpoints.
 func (fm *Manager) inCheckpoint(job workload.JobID, req *pb.JobFiles, use func(*os.Root, string) error) error {
-	saves, err := fm.openSaves(checkpointDir{Job: job, Tenant: workload.TenantName(req.GetTenant()), Dir: req.GetCheckpointDir(), Account: req.GetAccount(), Root: req.GetRoot()})
+	saves, err := fm.openSaves(checkpointDir{Job: job, Tenant: workload.TenantName(req.GetTenant()), Dir: req.GetCheckpointDir(),
+		Account: req.GetAccount(), Root: req.GetRoot(), Groups: req.GetGroups()})
 	if err != nil {
 		return err
 	}

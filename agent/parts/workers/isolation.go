@@ -32,7 +32,7 @@ func (wp *Pool) Isolate(s *part.Start) error {
 	run := s.Run
 	accounts := wp.OwnAccounts && !s.Equipped
 	if run.Train != nil {
-		s.Spec.User, s.Spec.Root = run.Train.Account, run.Train.Root
+		s.Spec.User, s.Spec.Root, s.Spec.Groups = run.Train.Account, run.Train.Root, run.Train.Groups
 		s.Spec.Profile = run.Train.Isolation
 		asked := run.Train.Spec.Run
 		s.Spec.CPUs, s.Spec.Memory = asked.CPUs.On(len(run.Devices)), asked.Memory.On(len(run.Devices))

@@ -90,6 +90,9 @@ func becomeWorkload(dir string) error {
 	if err := setLimits(i); err != nil {
 		return err
 	}
+	if spec.Tenant != "" {
+		warnOfLockedMemory()
+	}
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("no_new_privs: %w", err)
 	}
@@ -149,7 +152,8 @@ func dropRights(i *Isolation, spec Spec, uid, gid int) error {
 		}
 	}
 	if spec.Switch {
-		if err := become(uid, gid, []int{gid}); err != nil {
+		account := Reach{GID: uint32(gid), Groups: spec.Reach.Groups}
+		if err := become(uid, gid, account.AllGroups()); err != nil {
 			return err
 		}
 	}
@@ -175,6 +179,9 @@ func setLimits(i *Isolation) error {
 		which int
 		value int64
 	}{{"open files", unix.RLIMIT_NOFILE, i.Files}, {"locked memory", unix.RLIMIT_MEMLOCK, i.Locked}, {"core size", unix.RLIMIT_CORE, i.Core}} {
+		if l.value == Inherited {
+			continue
+		}
 		limit := unix.Rlimit{Cur: uint64(l.value), Max: uint64(l.value)}
 		if l.value < 0 {
 			limit = unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
@@ -194,6 +201,15 @@ func setLimits(i *Isolation) error {
 		}
 	}
 	return nil
+}
+
+// warnOfLockedMemory names a limit that could not be lifted, in the job's log. NCCL only says "Cannot allocate memory".
+func warnOfLockedMemory() {
+	var limit unix.Rlimit
+	if unix.Access("/dev/infiniband", unix.F_OK) == nil && unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit) == nil && limit.Cur != unix.RLIM_INFINITY {
+		fmt.Fprintf(os.Stderr, "sluice: locked memory is limited to %d KiB, so InfiniBand may fail: start the agent with ulimit -l unlimited\n",
+			limit.Cur>>10)
+	}
 }
 
 // raiseLoopback brings up the one interface of a new net namespace.

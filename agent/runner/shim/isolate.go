@@ -56,6 +56,9 @@ type Isolation struct {
 	signals bool // Landlock leaves signals alone
 }
 
+// Inherited, as the limit of a resource, leaves the agent's limit in place.
+const Inherited = -2
+
 // Available is what of all this works for an agent here.
 type Available struct {
 	Contain  string `json:"contain"`

@@ -23,6 +23,8 @@ type Reach struct {
 	Switch bool   `json:"switch,omitempty"`
 	UID    uint32 `json:"uid,omitempty"`
 	GID    uint32 `json:"gid,omitempty"`
+	// Groups are the supplementary groups.
+	Groups []uint32 `json:"groups,omitempty"`
 	// Doors are paths that the agent gives to the workload, whatever the folders above them
 	// allow. Only the agent can replace a door or a folder above it.
 	Doors []string `json:"doors,omitempty"`
@@ -48,7 +50,7 @@ func (r Reach) As(f func() error) error {
 	}
 	none := had
 	none[0].Effective, none[1].Effective = 0, 0
-	if err = errors.Join(become(int(r.UID), int(r.GID), []int{int(r.GID)}), unix.Capset(&header, &none[0])); err == nil {
+	if err = errors.Join(become(int(r.UID), int(r.GID), r.AllGroups()), unix.Capset(&header, &none[0])); err == nil {
 		err = f()
 	}
 	if lost := errors.Join(unix.Capset(&header, &had[0]), become(uid, gid, groups), unix.Prctl(unix.PR_SET_KEEPCAPS, 0, 0, 0, 0)); lost != nil {
@@ -56,6 +58,15 @@ func (r Reach) As(f func() error) error {
 	}
 	runtime.UnlockOSThread()
 	return err
+}
+
+// AllGroups lists the primary group and the supplementary ones.
+func (r Reach) AllGroups() []int {
+	groups := []int{int(r.GID)}
+	for _, id := range r.Groups {
+		groups = append(groups, int(id))
+	}
+	return groups
 }
 
 // become changes the account of this thread. The calls of package syscall would change every thread.

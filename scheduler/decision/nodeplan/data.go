@@ -35,7 +35,7 @@ func copyOrder(v *state.View, u state.Upload, node workload.NodeID) workload.Cop
 		CheckpointDir: j.CheckpointPlace(c.Epoch).Dir, Epoch: c.Epoch, Step: c.Step, Newest: len(c.Parts) == 1}
 	order.Rank = c.Parts[slices.IndexFunc(c.Parts, func(p state.CopyPart) bool { return p.Node == node })].Rank
 	if user, ok := v.Policy.Tenant(u.Tenant).User(j.Spec.Run.User); ok {
-		order.Account, order.Root = user.Account, user.Root
+		order.Account, order.Root, order.Groups = user.Account, user.Root, user.Groups
 	}
 	return order
 }

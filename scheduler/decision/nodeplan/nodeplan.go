@@ -130,7 +130,7 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 		a.Train.Course = course(v, j, at, d.Assigned.Rank)
 		applyLimits(v, a.Train, d.Node)
 		if u, ok := v.Policy.Tenant(spec.Tenant).User(spec.Run.User); ok {
-			a.Train.Account, a.Train.Root = u.Account, u.Root
+			a.Train.Account, a.Train.Root, a.Train.Groups = u.Account, u.Root, u.Groups
 		}
 		a.Train.Apart = v.Has(state.FeatureTenantNetworks) // before, no tenant could allow another
 		if t := v.Policy.Tenant(spec.Tenant); t != nil {

@@ -274,10 +274,10 @@ func TestMarginCoversClocksThatRunWrong(t *testing.T) {
 // The account that a job runs under is the policy's of now, not the job's.
 func TestOrdersNameTheAccount(t *testing.T) {
 	for users, want := range map[string][2]string{
-		"users: [{name: alice, account: alice-hpc}]":        {"alice-hpc", "false"},
-		"users: [{name: alice, account: root, root: true}]": {"root", "true"},
-		"users: [{name: bob, account: bob}]":                {"", "false"},
-		"borrow: 1 GPU":                                     {"", "false"},
+		"users: [{name: alice, account: alice-hpc, groups: [video, 44]}]": {"alice-hpc", "false [video 44]"},
+		"users: [{name: alice, account: root, root: true}]":               {"root", "true []"},
+		"users: [{name: bob, account: bob}]":                              {"", "false []"},
+		"borrow: 1 GPU":                                                   {"", "false []"},
 	} {
 		o := newOrdering(t, "---\nkind: Tenant\nname: default\n"+users+"\n")
 		spec := workload.Spec{Name: "j", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"x"}, User: "alice"}}
@@ -285,7 +285,7 @@ func TestOrdersNameTheAccount(t *testing.T) {
 		o.do(state.Command{Plan: &state.Plan{Starts: []state.Start{{Group: 1, Job: job,
 			Devices: []state.Seat{{Device: "n1/0", Epoch: o.s.Devices.At("n1/0").Epoch}}, Reason: workload.Why(workload.CodeJob)}}}})
 		train := o.plan("n1").Assignments[0].Train
-		if got := [2]string{train.Account, fmt.Sprint(train.Root)}; got != want {
+		if got := [2]string{train.Account, fmt.Sprint(train.Root, train.Groups)}; got != want {
 			t.Errorf("%s: %v, want %v", users, got, want)
 		}
 	}

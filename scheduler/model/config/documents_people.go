@@ -43,6 +43,8 @@ type User struct {
 	Name    string `json:"name" doc:"name,word,required,the name that a job gives in run.user"`
 	Account string `json:"account" doc:"account,word,required,the Linux account under which such a job runs on the nodes"`
 	Root    bool   `json:"root,omitempty" doc:"root,bool,=false,must be true if that account is root"`
+
+	Groups []string `json:"groups,omitempty" since:"15" doc:"groups,word,only its primary group,further Linux groups of such a job, by name or number"`
 }
 
 // User looks up the name that a job gives in run.user.

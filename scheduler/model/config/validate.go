@@ -168,6 +168,11 @@ func (v *validator) users(users []User) {
 		if (u.Account == "root" || u.Account == "0") && !u.Root {
 			v.bad(fmt.Sprintf("users[%d].account", i), "is root: write root: true beside it if this tenant's jobs may run as root")
 		}
+		for n, group := range u.Groups {
+			if (group == "root" || group == "0") && !u.Root {
+				v.bad(fmt.Sprintf("users[%d].groups[%d]", i, n), "is root's group: write root: true beside it if this tenant's jobs may have it")
+			}
+		}
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 func FilesOf(v *state.View, j state.Job, action string) *sluicev1.JobFiles {
 	files := &sluicev1.JobFiles{Id: j.ID.String(), Action: action, Tenant: string(j.Spec.Default().Tenant)}
 	if u, ok := v.Policy.Tenant(j.Spec.Tenant).User(j.Spec.Run.User); ok {
-		files.Account, files.Root = u.Account, u.Root
+		files.Account, files.Root, files.Groups = u.Account, u.Root, u.Groups
 	}
 	return files
 }
