@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/agent/mining/diversion"
 	"github.com/sluice-project/sluice/agent/parts/part"
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/runner/sockdiag"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/mining"
 	"github.com/sluice-project/sluice/workload/payout"
@@ -135,7 +136,7 @@ func (g *Guard) CheckMiners(ctx context.Context) {
 		}
 		g.busy, g.at = true, now
 		g.Go(func() {
-			established, err := establishedSockets()
+			established, err := sockdiag.Established(0)
 			for _, c := range checks {
 				c.unread = err
 				c.look(established)
@@ -192,7 +193,7 @@ func (g *Guard) checkShares(c *payoutCheck, stats mining.Stats) {
 
 // look compares one miner's processes with its order. A process that has gone
 // meanwhile says nothing.
-func (c *payoutCheck) look(established []socket) {
+func (c *payoutCheck) look(established []sockdiag.Socket) {
 	root := int(c.run.PID)
 	live := commandLine(root)
 	if live == nil {
@@ -211,8 +212,8 @@ func (c *payoutCheck) look(established []socket) {
 	c.open = nil
 	for _, s := range established {
 		// Connections to the miner's own API carry no shares.
-		if _, its := holders[s.inode]; its && s.localPort != c.port {
-			c.open = append(c.open, diversion.Connection{ID: s.inode, Remote: s.remote, Sent: s.sent, Stalled: s.stalled})
+		if _, its := holders[s.Inode]; its && s.LocalPort != c.port {
+			c.open = append(c.open, diversion.Connection{ID: s.Inode, Remote: s.Remote, Sent: s.Sent, Stalled: s.Stalled})
 		}
 	}
 	c.traffic = c.watch.meter.Measure(c.open, c.pool)

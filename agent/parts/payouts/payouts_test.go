@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/runner/sockdiag"
 )
 
 func TestSameCommand(t *testing.T) {
@@ -33,7 +34,7 @@ func BenchmarkPayoutRound(b *testing.B) {
 	}
 	began := used()
 	for b.Loop() {
-		established, err := establishedSockets()
+		established, err := sockdiag.Established(0)
 		if err != nil {
 			b.Fatal(err)
 		}

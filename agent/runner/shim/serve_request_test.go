@@ -6,11 +6,11 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/agent/runner/liveness"
+	"github.com/sluice-project/sluice/agent/runner/sockdiag"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -32,7 +32,7 @@ func TestOnlyAnUnansweredClientWaits(t *testing.T) {
 			<-t.Context().Done()
 		}
 	})
-	if _, err := connectionsTo(syscall.AF_INET, s.Port); err != nil {
+	if _, err := sockdiag.Established(s.Port); err != nil {
 		t.Skipf("the kernel has no sock_diag: %v", err)
 	}
 	go s.get("/hang", time.Hour, func(*http.Response) error { return nil })

@@ -1,4 +1,7 @@
-package payouts
+//go:build linux
+
+// Package sockdiag reads the kernel's figures of TCP connections.
+package sockdiag
 
 import (
 	"encoding/binary"
@@ -6,18 +9,22 @@ import (
 	"net/netip"
 	"strconv"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
 
-// socket is an established TCP connection.
-type socket struct {
-	localPort int
-	remote    netip.AddrPort
-	inode     string
-	sent      int64 // sent counts the segments with new data. A message of a miner takes one.
-	stalled   bool  // The peer has stopped acknowledging.
+// Socket is an established TCP connection.
+type Socket struct {
+	LocalPort int
+	Remote    netip.AddrPort
+	Inode     string
+	Sent      int64 // Sent counts the segments with new data. A message of a miner takes one.
+	Stalled   bool  // The peer has stopped acknowledging.
+	Received  int64 // It counts segments with data.
+	// SinceSent and SinceReceived are the ages of the last data.
+	SinceSent, SinceReceived time.Duration
 }
 
 // These constants are from the kernel's tcp_states.h and inet_diag.h.
@@ -31,7 +38,8 @@ type diagRequest struct {
 	Header                          unix.NlMsghdr
 	Family, Protocol, Extensions, _ uint8
 	States                          uint32
-	_                               [48]byte
+	LocalPort                       [2]byte // big-endian
+	_                               [46]byte
 }
 
 // diagReply is an inet_diag_msg. Its ports and addresses are big-endian.
@@ -43,17 +51,17 @@ type diagReply struct {
 	Inode                     uint32
 }
 
-// establishedSockets lists the connections of the agent's network namespace, which its miners share.
+// Established lists the connections of this network namespace that have a local port, or all for port 0.
 // It uses sock_diag(7), because /proc/net/tcp has no counters.
-func establishedSockets() ([]socket, error) {
+func Established(port int) ([]Socket, error) {
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_SOCK_DIAG)
 	if err != nil {
 		return nil, fmt.Errorf("sock_diag: %w", err)
 	}
 	defer unix.Close(fd)
-	var all []socket
+	var all []Socket
 	for _, family := range []uint8{unix.AF_INET, unix.AF_INET6} {
-		list, err := dumpSockets(fd, family)
+		list, err := dumpSockets(fd, family, port)
 		if err != nil {
 			return nil, fmt.Errorf("sock_diag: %w", err)
 		}
@@ -62,9 +70,10 @@ func establishedSockets() ([]socket, error) {
 	return all, nil
 }
 
-func dumpSockets(fd int, family uint8) ([]socket, error) {
+func dumpSockets(fd int, family uint8, port int) ([]Socket, error) {
 	request := diagRequest{Family: family, Protocol: unix.IPPROTO_TCP, Extensions: 1 << (inetDiagInfo - 1), States: 1 << tcpEstablished}
 	request.Header = unix.NlMsghdr{Len: uint32(binary.Size(request)), Type: unix.SOCK_DIAG_BY_FAMILY, Flags: unix.NLM_F_REQUEST | unix.NLM_F_DUMP}
+	binary.BigEndian.PutUint16(request.LocalPort[:], uint16(port))
 	encoded, err := binary.Append(nil, binary.NativeEndian, request)
 	if err != nil {
 		return nil, err
@@ -72,7 +81,7 @@ func dumpSockets(fd int, family uint8) ([]socket, error) {
 	if _, err := unix.Write(fd, encoded); err != nil {
 		return nil, err
 	}
-	var list []socket
+	var list []Socket
 	buf := make([]byte, 32<<10) // The kernel sends no longer part of a dump.
 	for {
 		n, err := unix.Read(fd, buf)
@@ -104,26 +113,27 @@ func netlinkError(data []byte) error {
 }
 
 // parseSocket reads an inet_diag_msg with its attributes.
-func parseSocket(data []byte) (socket, bool) {
+func parseSocket(data []byte) (Socket, bool) {
 	var reply diagReply
 	n, err := binary.Decode(data, binary.NativeEndian, &reply)
 	if err != nil {
-		return socket{}, false
+		return Socket{}, false
 	}
 	addr := netip.AddrFrom16(reply.Remote).Unmap()
 	if reply.Family == unix.AF_INET {
 		addr = netip.AddrFrom4([4]byte(reply.Remote[:]))
 	}
-	var info [unix.SizeofTCPInfo]byte // The length of tcp_info depends on the kernel.
-	copy(info[:], netlinkAttribute(data[n:], inetDiagInfo))
-	segments := binary.NativeEndian.Uint32(info[unsafe.Offsetof(unix.TCPInfo{}.Data_segs_out):])
-	repeated := binary.NativeEndian.Uint32(info[unsafe.Offsetof(unix.TCPInfo{}.Total_retrans):])
-	return socket{
-		localPort: int(binary.BigEndian.Uint16(reply.LocalPort[:])),
-		remote:    netip.AddrPortFrom(addr, binary.BigEndian.Uint16(reply.RemotePort[:])),
-		inode:     strconv.FormatUint(uint64(reply.Inode), 10),
-		sent:      int64(segments) - int64(repeated),
-		stalled:   reply.Retransmits > 0,
+	var info unix.TCPInfo // Its length depends on the kernel, and Go leaves out its bit fields.
+	copy(unsafe.Slice((*byte)(unsafe.Pointer(&info)), unix.SizeofTCPInfo), netlinkAttribute(data[n:], inetDiagInfo))
+	return Socket{
+		LocalPort:     int(binary.BigEndian.Uint16(reply.LocalPort[:])),
+		Remote:        netip.AddrPortFrom(addr, binary.BigEndian.Uint16(reply.RemotePort[:])),
+		Inode:         strconv.FormatUint(uint64(reply.Inode), 10),
+		Sent:          int64(info.Data_segs_out) - int64(info.Total_retrans),
+		Received:      int64(info.Data_segs_in),
+		SinceSent:     time.Duration(info.Last_data_sent) * time.Millisecond,
+		SinceReceived: time.Duration(info.Last_data_recv) * time.Millisecond,
+		Stalled:       reply.Retransmits > 0,
 	}, true
 }
 

@@ -1,4 +1,6 @@
-package payouts
+//go:build linux
+
+package sockdiag
 
 import (
 	"net"
@@ -28,12 +30,12 @@ func TestTheKernelCountsAConnectionsMessages(t *testing.T) {
 				conn.Write([]byte("share\n"))
 				peer.Read(make([]byte, 16))
 			}
-			list, err := establishedSockets()
-			i := slices.IndexFunc(list, func(s socket) bool { return s.remote.String() == l.Addr().String() })
+			list, err := Established(0)
+			i := slices.IndexFunc(list, func(s Socket) bool { return s.Remote.String() == l.Addr().String() })
 			if i < 0 {
 				t.Fatalf("got %v and %v, want a connection to %s", list, err, l.Addr())
 			}
-			if got := list[i]; got.sent != 3 || got.stalled || got.localPort != conn.LocalAddr().(*net.TCPAddr).Port {
+			if got := list[i]; got.Sent != 3 || got.Stalled || got.LocalPort != conn.LocalAddr().(*net.TCPAddr).Port {
 				t.Errorf("got %+v, want 3 messages from %s", got, conn.LocalAddr())
 			}
 		})
@@ -43,7 +45,7 @@ func TestTheKernelCountsAConnectionsMessages(t *testing.T) {
 func FuzzParseSocket(f *testing.F) {
 	f.Add(append(make([]byte, 72), 5, 0, 1, 0, 0, 0, 0, 0, 5, 0, inetDiagInfo, 0, 1))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if s, ok := parseSocket(data); ok && !s.remote.IsValid() {
+		if s, ok := parseSocket(data); ok && !s.Remote.IsValid() {
 			t.Errorf("%x: got %+v, want an address", data, s)
 		}
 	})
