@@ -43,6 +43,7 @@ const (
 	LastingCheckpoints Behaviour = "lasting-checkpoints"
 	TariffDocuments    Behaviour = "tariff-documents"
 	ArrivalOrder       Behaviour = "arrival-order"
+	NodeIncidents      Behaviour = "node-incidents"
 )
 
 // Everything retires all behaviours at once.
@@ -89,6 +90,7 @@ var Entries = []Entry{
 	{LastingCheckpoints, 13, "ended jobs keep their local checkpoints when their tenant needs room", "fetch those that you need"},
 	{TariffDocuments, 13, "tariff list and remove mean Tariff documents unless they have --site or --on", "use sluice policy get or delete"},
 	{ArrivalOrder, 14, "equal jobs start by their wait, whatever their time limits", "order jobs with after or a priority"},
+	{NodeIncidents, 14, "the key of an incident of ASICs names their node, and no rack", "match such keys by their beginning"},
 }
 
 // restored holds the version that brought a behaviour back after a release had dropped it.

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // rackMark parts a key from its rack. No name in a key contains it.
@@ -24,13 +25,13 @@ type faultyDevice struct {
 }
 
 // faultKey joins the devices of one node that have one kind and cause. Machines that need a visit are parted by rack.
-func faultKey(d faultyDevice) string {
+func (l *list) faultKey(d faultyDevice) string {
 	k := key(d.kind, string(d.Node))
 	if d.cause != "" {
 		k = key(d.kind, string(d.Node), d.cause)
 	}
 	needsVisit := slices.Contains(mendedOnSite, d.kind) || d.cause == string(workload.NoAnswer)
-	if !needsVisit || d.Seat.Rack == "" {
+	if !needsVisit || d.Seat.Rack == "" || l.View.Keeps(legacy.NodeIncidents) {
 		return k
 	}
 	return k + rackMark + strings.TrimPrefix(key("", Place{Hall: d.Hall, Rack: d.Rack}.parts()...), "/")
@@ -56,7 +57,7 @@ func (l *list) findDeviceFaults() {
 		if faulty.kind == "" {
 			continue
 		}
-		k := faultKey(faulty)
+		k := l.faultKey(faulty)
 		if groups[k] == nil {
 			keys = append(keys, k)
 		}
