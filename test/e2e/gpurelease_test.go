@@ -54,6 +54,7 @@ func TestAFaultyGPUIsReleased(t *testing.T) {
 	poll(t, 30*time.Second, "both GPUs are there", func() (bool, string) {
 		return gpu("n01/0").GetHealth() == "healthy" && gpu("n01/1").GetHealth() == "healthy", gpu("n01/0").String()
 	})
+	c.running(c.submit("kind: Job\nname: a\ngang: {gpus: 2}\nrun: {command: [sleep, '3600']}\n"), time.Minute)
 	script.Events("GPU-a", 95, 1)
 	poll(t, 60*time.Second, "the GPU leaves service", func() (bool, string) {
 		g := gpu("n01/0")

@@ -100,7 +100,12 @@ func ownWords(text string) string {
 	for _, c := range rigCoins {
 		text = strings.ReplaceAll(text, "YOUR-"+c.tag+"-ADDRESS", c.wallet)
 	}
-	return strings.ReplaceAll(text, ": 10.0.1.", ": 127.0.1.")
+	return ownCard(strings.ReplaceAll(text, ": 10.0.1.", ": 127.0.1."))
+}
+
+func ownCard(text string) string {
+	card := rigCard()
+	return strings.NewReplacer("RTX 4090", strings.TrimPrefix(card.Name, "GeForce "), "limit: 450W", fmt.Sprintf("limit: %dW", card.Limit)).Replace(text)
 }
 
 // setUp types the README's commands, and gives the page's answers at a terminal.
@@ -116,7 +121,7 @@ func (r *firstRig) setUp() {
 	var answers, wants []string
 	for _, line := range blocks[1] {
 		if strings.HasPrefix(line, "Found ") {
-			wants = append(wants, strings.ReplaceAll(line, "RTX 4090", strings.TrimPrefix(rigCard().Name, "GeForce ")))
+			wants = append(wants, ownCard(line))
 			continue
 		}
 		line = ownWords(strings.TrimSpace(line)) + " "

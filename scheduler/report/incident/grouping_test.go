@@ -43,6 +43,12 @@ func TestRacksStayApart(t *testing.T) {
 		"Rack r1 in h, 1 of 5 machines. It does not answer, and may hash on; at 192.0.2.5; the site's draw still counts 3000 W")
 }
 
+func TestAnUpgradedClusterKeepsItsKeys(t *testing.T) {
+	f := hall(t, 100, 6)
+	f.View.Schema = state.SchemaVersion - 1
+	expect.Equal(t, "key", List(withSuspects(f))[0].Key, "does-not-obey/n1/no-answer")
+}
+
 func TestSeverityFollowsTheLoss(t *testing.T) {
 	banned := hall(t, 100, 1)
 	edit(banned, func(d *state.Device) { parked(d); d.Reason.Code = workload.CodeBan }, 0)
