@@ -13,7 +13,7 @@ import (
 // maxOccupiedTried bounds the GPUs that each job of a list is held against.
 const maxOccupiedTried = 256
 
-// occupiedGPUs explains the waits that the work of others causes. It reads the fleet at most once.
+// occupiedGPUs explains the waits that the work of others or a GPU out of service causes. It reads the fleet at most once.
 type occupiedGPUs struct {
 	view   *state.View
 	caller identity.Caller
@@ -34,10 +34,12 @@ func (o *occupiedGPUs) sentence(j *state.Job) string {
 		return ""
 	}
 	for _, d := range o.list() {
-		free := *d
-		free.Foreign = ""
 		switch {
-		case !state.Eligible(j.Spec, free):
+		case !isWanted(*d, j):
+		case d.Foreign == "" && o.caller.Confined():
+			return fmt.Sprintf(" %s is %s.", d.ID, d.Health)
+		case d.Foreign == "":
+			return fmt.Sprintf(" %s is %s: %s.", d.ID, d.Health, d.Note)
 		case o.caller.Confined():
 			return fmt.Sprintf(" Work that Sluice did not start uses %s.", d.ID)
 		default:
@@ -47,6 +49,11 @@ func (o *occupiedGPUs) sentence(j *state.Job) string {
 	return ""
 }
 
+func isWanted(d state.Device, j *state.Job) bool {
+	d.Foreign, d.Health = "", workload.Healthy
+	return state.Eligible(j.Spec, d)
+}
+
 func (o *occupiedGPUs) list() []*state.Device {
 	if o.read {
 		return o.gpus
@@ -54,7 +61,9 @@ func (o *occupiedGPUs) list() []*state.Device {
 	o.read = true
 	for _, node := range o.view.NodeIDs() {
 		for _, id := range o.view.Nodes.Ref(node).Devices {
-			if d := o.view.Devices.Ref(id); d.Kind == workload.GPU && d.Foreign != "" && len(o.gpus) < maxOccupiedTried {
+			d := o.view.Devices.Ref(id)
+			withheld := d.Foreign != "" || (!d.Health.Usable() && !d.HasInstances())
+			if d.Kind == workload.GPU && withheld && len(o.gpus) < maxOccupiedTried {
 				o.gpus = append(o.gpus, d)
 			}
 		}

@@ -23,6 +23,9 @@ func TestAWaitingJobNamesTheProcessToThoseWhoMayKnowIt(t *testing.T) {
 	uses := " Work that Sluice did not start uses " + string(d.ID)
 	expect.Equal(t, "for the cluster's people", sentence(), uses+": pid 7 (python).")
 	expect.Equal(t, "for a customer", sentence("default"), uses+".")
+	d.Foreign, d.Health, d.Note = "", workload.Failing, "its memory is in use"
+	v.Devices.Put(d.ID, d)
+	expect.Equal(t, "for held memory", sentence(), " "+string(d.ID)+" is failing: its memory is in use.")
 	j.Spec.Gang.Site = "elsewhere"
 	expect.Equal(t, "for a job that cannot use the GPU", sentence(), "")
 }

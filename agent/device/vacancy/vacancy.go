@@ -3,6 +3,7 @@ package vacancy
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -73,7 +74,10 @@ func (r Rule) Check(g GPU) (o Occupants) {
 }
 
 func (r Rule) ignores(name string) bool {
-	matches := func(program string) bool { return program[:min(len(program), maxNameLength)] == name }
+	matches := func(program string) bool {
+		program = path.Base(strings.TrimSpace(program))
+		return program != "." && program[:min(len(program), maxNameLength)] == name
+	}
 	return name != "" && (cuda.IsDaemon(name) || slices.ContainsFunc(r.Ignored, matches))
 }
 

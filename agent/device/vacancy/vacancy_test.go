@@ -35,7 +35,7 @@ func TestWhatOccupiesACardOf24GiB(t *testing.T) {
 		"a leak beside a desktop":              {9200, []Process{process("G", "Xorg", 200, 0)}, 0, 9000},
 		"a window of unknown size":             {9000, []Process{process("G", "Xorg", -1, 0)}, 0, 0},
 	} {
-		got := Rule{Ignored: []string{"a-very-long-name"}}.Check(GPU{Total: 24 << 30, Used: c.used << 20, Processes: c.processes})
+		got := Rule{Ignored: []string{"", " /usr/bin/a-very-long-name"}}.Check(GPU{Total: 24 << 30, Used: c.used << 20, Processes: c.processes})
 		expect.Equal(t, name, []any{len(got.Working), got.Unowned >> 20}, []any{c.working, c.unowned})
 	}
 }

@@ -138,7 +138,7 @@ func Command(a *command.App) *cobra.Command {
 		"how long a GPU stays free after the last process that Sluice did not start")
 	command.DurationVar(f, &conf.CleanupTimeout, "cleanup-timeout", occupancy.DefaultCleanupTimeout,
 		"how long work waits for a GPU's memory or driver before it goes elsewhere")
-	addIgnoreFlag(f, &conf.IgnorePrograms)
+	f.StringSliceVar(&conf.IgnorePrograms, "ignore-programs", nil, "names of programs that keep no miner or job off a GPU, such as firefox,obs")
 	addGuestFlags(f, &conf.Guest)
 	addGuestDaemonFlags(f, &conf.Guest)
 	logs.Add(f)

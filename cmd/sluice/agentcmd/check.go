@@ -1,21 +1,24 @@
 package agentcmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/sluice-project/sluice/agent/device/checkup"
 	"github.com/sluice-project/sluice/agent/device/nvml"
+	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/agent/store"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/release"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -48,7 +51,6 @@ func agentCheckCommand(a *command.App) *cobra.Command {
 	cmd.Flags().StringVar(&file, "report", "", "write a bug report to this file; it has no secrets, host names or serial numbers")
 	cmd.Flags().StringVar(&dir, "data-dir", defaultAgentDir, "data directory of this machine's agent; while that runs, no power limit is changed")
 	cmd.Flags().StringVar(&node.Python, "python", "python3", "the Python whose PyTorch runs the all-reduce")
-	addIgnoreFlag(cmd.Flags(), &node.Rule.Ignored)
 	return cmd
 }
 
@@ -61,6 +63,7 @@ func checkGPUs(ctx context.Context, a *command.App, node checkup.Node, dataDir s
 	driver := nvml.New(nvml.Config{})
 	defer driver.Close()
 	node.Shim, node.OwnAccounts, node.Managed = []string{self, "shim"}, true, store.AgentRuns(dataDir)
+	node.Rule = OccupancyRule(a.Env)
 	node.Available = shim.Survey(node.Shim)
 	report, err := node.Run(ctx, driver, func(d checkup.Device) {
 		fmt.Fprintln(a.Out, cli.Clean(d.UUID))
@@ -110,6 +113,9 @@ func checkVerdict(a *command.App, report checkup.Report) error {
 	return &cli.Exit{Code: cli.ExitFailed, Err: problem}
 }
 
-func addIgnoreFlag(f *pflag.FlagSet, names *[]string) {
-	f.StringSliceVar(names, "ignore-programs", nil, "names of programs that keep no miner or job off a GPU, such as firefox,obs")
+// OccupancyRule returns the rule of this machine's agent, by the caller's environment or else the unit's.
+func OccupancyRule(env func(string) string) vacancy.Rule {
+	const key = "SLUICE_IGNORE_PROGRAMS"
+	unit, _ := setup.Machine{}.Settings(setup.AgentSettings) // Only root may read them.
+	return vacancy.Rule{Ignored: strings.Split(cmp.Or(env(key), unit[key]), ",")}
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/rate"
-	"github.com/sluice-project/sluice/agent/device/vacancy"
 	"github.com/sluice-project/sluice/agent/mining/stratum/practice"
 	"github.com/sluice-project/sluice/agent/offline"
 	"github.com/sluice-project/sluice/agent/parts/miners"
@@ -180,7 +179,7 @@ func whyOccupied(ctx context.Context, set *device.Set, d workload.Device) string
 		return ""
 	}
 	g, _ := set.ReadOccupancy(ctx, d) // The device's health tells of an error.
-	return vacancy.Rule{}.Check(g).String()
+	return agentcmd.OccupancyRule(os.Getenv).Check(g).String()
 }
 
 // findBenchmarkDevice finds the device that --device or --serial names. It fails if that is busy or
