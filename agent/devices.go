@@ -93,6 +93,7 @@ func (a *Agent) takeSamples(fresh []workload.Sample, tenants []part.Occupancy, s
 	a.inventory.RecordDraw(fresh)
 	a.payouts.CheckPayees(fresh)
 	a.miners.ApplyRestOrders()
+	a.miners.MarkLimits(a.controller.State.Plan)
 
 	a.occupancy.Observe(tenants) // The supervisor resets no device that somebody uses.
 	a.occupancy.UpdateOthers()

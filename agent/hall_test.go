@@ -395,6 +395,7 @@ func (h *hall) play() {
 	act, length := int(h.act/time.Second), h.hours*3600
 	between := 3600 * 100 / (h.miners * h.churn)
 	busy := 0
+	var lulled *rig
 	for s := range length {
 		if s%act == 0 {
 			acts[s/act%len(acts)]()
@@ -408,6 +409,11 @@ func (h *hall) play() {
 			r.Lull()
 			r.touched = time.Now()
 			h.lulled++
+			lulled = r
+		}
+		if s%act == 480 && lulled != nil { // A person resumes it.
+			h.set.Reclaim(h.idOf(lulled.UUID()))
+			lulled.touched = time.Now()
 		}
 		if s%int(h.poll/time.Second/2) == 0 {
 			h.measure()

@@ -1,6 +1,9 @@
 package workload
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Assignment is one device's grant as an agent receives it. The agent acts on
 // it only if Epoch is not below the highest it has persisted for the device.
@@ -24,6 +27,8 @@ type Assignment struct {
 	// AsFound says that Sluice knows too little to decide for the device. It works as it did
 	// before Sluice came, and wakes if Sluice put it to sleep.
 	AsFound bool `json:"as_found,omitempty"`
+	// Control is empty unless it is less than full.
+	Control Control `json:"control,omitempty"`
 	// Warmup is how long the ordered mining takes to reach its full rate. Older leaders send none.
 	Warmup time.Duration `json:"warmup,omitempty"`
 	// Trial says that the device mines only so that Sluice learns its rate and draw.
@@ -71,6 +76,7 @@ type MineOrder struct {
 	Fan int `json:"fan,omitempty"`
 	// Spares stand in an ASIC's further slots, so that it fails over without a restart.
 	Spares []SparePool `json:"spares,omitempty"`
+	Restraint
 }
 
 // Draw returns the watts with which the order counts under caps and ramps.
@@ -186,6 +192,13 @@ type NodePlan struct {
 	Files *FilesOrder `json:"files,omitempty"`
 	// Data is nil until the cluster uses its store.
 	Data *DataOrder `json:"data,omitempty"`
+}
+
+// LimitedSoon reports whether a ban or a cap of the plan begins within two days of an instant of the market clock.
+// ASICs then sleep when their node shuts down.
+func (p *NodePlan) LimitedSoon(now Instant) bool {
+	soon := func(w Window) bool { return now == 0 || w.From < now+48*HourMillis }
+	return slices.ContainsFunc(p.Bans, soon) || slices.ContainsFunc(p.Caps, func(c Cap) bool { return soon(c.Window) })
 }
 
 // Cap is a limit, within a window, on what the workloads of a node draw together

@@ -16,6 +16,7 @@ type DefianceCause string
 const (
 	ReadOnly     DefianceCause = "read-only"     // Its firmware takes no orders from Sluice.
 	NoLogin      DefianceCause = "no-login"      // The agent has no login for it.
+	OnlyWatched  DefianceCause = "watched"       // The policy allows no orders to it.
 	WrongLogin   DefianceCause = "login-refused" // The agent's login for it is wrong.
 	SleepRefused DefianceCause = "sleep-refused" // It was ordered to sleep and keeps working.
 	StillAwake   DefianceCause = "awake"         // It was working when it joined, and is being put to sleep.
@@ -24,7 +25,7 @@ const (
 )
 
 // DefianceCauses lists every cause.
-var DefianceCauses = []DefianceCause{ReadOnly, NoLogin, WrongLogin, SleepRefused, StillAwake, NoAnswer, OthersWork}
+var DefianceCauses = []DefianceCause{ReadOnly, NoLogin, WrongLogin, SleepRefused, StillAwake, NoAnswer, OthersWork, OnlyWatched}
 
 // Text says what is wrong, worded to follow the device's name.
 func (c DefianceCause) Text() string {
@@ -35,6 +36,8 @@ func (c DefianceCause) Text() string {
 		return "its firmware takes no orders from Sluice"
 	case NoLogin:
 		return "no login was given for it"
+	case OnlyWatched:
+		return "the policy lets Sluice only watch it"
 	case WrongLogin:
 		return "it refuses the login"
 	case SleepRefused:
@@ -54,6 +57,8 @@ func (c DefianceCause) Next() string {
 	switch c {
 	case ReadOnly, SleepRefused:
 		return "stop it in its web interface, or switch it off"
+	case OnlyWatched:
+		return "stop it in its web interface, or give it control: power in its Site"
 	case NoLogin, WrongLogin:
 		return "give its login in the file of --miner-logins and restart the node's agent, or switch it off"
 	case StillAwake:

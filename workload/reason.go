@@ -32,6 +32,7 @@ const (
 	CodePeak        Code = "PEAK"          // a new highest draw would cost more than it earns
 	CodeUnhealthy   Code = "UNHEALTHY"     // the driver reports a fault
 	CodeForeign     Code = "FOREIGN"       // a process that is not ours uses the device
+	CodeWatched     Code = "WATCHED"       // the ASIC gets no orders
 	CodeSilent      Code = "SILENT"        // its node no longer responds
 	CodeLost        Code = "LEASE_LOST"    // the lease ran out unheard
 	CodeRebooted    Code = "REBOOTED"      // its node was restarted

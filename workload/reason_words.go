@@ -330,6 +330,7 @@ var words = map[Code]wording{
 		"The device has a fault: {note}.",
 		"The device has a fault.",
 	}},
+	CodeWatched: {lead: []string{"Sluice only watches the machine: {note}.", "Sluice only watches the machine."}},
 	CodeForeign: {lead: []string{"A process that Sluice did not start uses the device: {by}.", "A process that Sluice did not start uses the device."}},
 
 	CodePoolDown:     {lead: []string{"Pool {pool} gives no work.", "Its pool gives no work."}},

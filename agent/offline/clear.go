@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/sluice-project/sluice/agent/parts/part"
 	"github.com/sluice-project/sluice/agent/parts/session"
@@ -59,7 +60,7 @@ func mayMineUnattended(plan workload.NodePlan, run reconcile.Run) bool {
 	if run.Mine == nil || !mining.ControlsDevice(*run.Mine) {
 		return false
 	}
-	if len(plan.Bans) > 0 || len(plan.Caps) > 0 || plan.Payouts != nil {
+	if plan.LimitedSoon(workload.Instant(time.Now().UnixMilli())) || plan.Payouts != nil {
 		return false
 	}
 	return slices.ContainsFunc(plan.Assignments, func(a workload.Assignment) bool {

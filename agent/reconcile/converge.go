@@ -3,6 +3,7 @@ package reconcile
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/mining"
@@ -137,6 +138,12 @@ func (s *step) stopUnwanted(all, granted []workload.Assignment) {
 	allowed, known := byDevice(granted), byDevice(all)
 	for _, id := range s.RunIDs() {
 		run := s.Runs[id]
+		if g, ok := allowed[run.Devices[0]]; ok && run.Mine != nil && granted[g].Control == workload.ControlWatch {
+			if run.Phase != RunStopping {
+				s.relieve(run, "it is only watched", 0)
+			}
+			continue
+		}
 		if run.Kind == workload.Mining && s.Banned(s.now, run.StopGrace) {
 			s.stop(run, "a ban window is open")
 			continue
@@ -217,6 +224,7 @@ func (s *step) serve(a workload.Assignment, granted []workload.Assignment) {
 			s.takeOver(run, a)
 		} else if run.Kind == workload.Mining && run.Phase == RunRunning && run.Epochs[0] == a.Epoch && a.Mine != nil {
 			s.updateDraw(run, a)
+			s.updateLease(s.Runs[run.ID], a.Lease)
 		}
 		if run.Kind == workload.Training && run.Phase == RunRunning && run.Devices[0] == a.Device && s.fits(run, a) && steered(run.Train, a.Train) {
 			s.pace(run, a.Train)
@@ -276,6 +284,18 @@ func (s *step) updateDraw(run Run, a workload.Assignment) {
 	s.Runs[run.ID] = run
 	s.most = nil
 	s.do(Adopt{Run: run})
+}
+
+// updateLease gives a running miner the lease of a newer plan. The next extension counts with it.
+func (s *step) updateLease(run Run, lease time.Duration) {
+	if lease <= 0 || lease == run.Lease || !s.Live || s.Heard < 0 {
+		return
+	}
+	run.Lease = lease
+	s.Runs[run.ID] = run
+	if run.Deadline > s.Heard+lease {
+		s.lease(run, s.Heard+lease, true)
+	}
 }
 
 // steered reports whether an order differs in what may change while a job runs.

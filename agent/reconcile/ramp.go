@@ -15,7 +15,7 @@ import (
 // Machine is what the driver knows of a device on the network.
 type Machine struct {
 	Address string              // It is empty if another machine took the address and this one is not found yet.
-	Asleep  bool                // Its settings have it sleep.
+	Asleep  bool                // It sleeps, and Sluice may wake it.
 	Watts   workload.BoardWatts // The machine draws this much while it hashes, or may.
 }
 
@@ -96,6 +96,8 @@ func (s *step) changeMiningOrder(run Run, a workload.Assignment) bool {
 	case steered != mining.ControlsDevice(*a.Mine), !steered && a.Epoch != run.Epochs[0]:
 		return false // A reassigned GPU is back at its previous draw within a second.
 	case run.Phase == RunStopping:
+	case a.Mine.KeepsPools && !run.Mine.KeepsPools: // A lower level of control waits for no turn.
+		s.relieve(run, "its pools are left alone", run.Mine.Draw())
 	case a.Mine.Draw() < run.Mine.Draw() || s.spendRamp(a.Device, a.Mine.Draw()):
 		s.relieve(run, "its order has changed", a.Mine.Draw())
 	case unsignedSpare:
@@ -117,7 +119,7 @@ func (s *step) relieve(run Run, why string, paid workload.BoardWatts) {
 	s.do(Stop{Run: run.ID, Signal: DefaultSignal, Grace: run.StopGrace, Why: why, Relieved: mining.ControlsDevice(*run.Mine)})
 }
 
-// renewControllers replaces a machine's process if the machine has another address, was put to sleep from outside, or
+// renewControllers replaces a machine's process if the machine has another address, needs to be woken, or
 // should prefer another endpoint.
 func (s *step) renewControllers() {
 	if len(s.machines) == 0 || s.Expired(s.now) {
@@ -143,7 +145,7 @@ func (s *step) renewControllers() {
 		case m.Address != run.Address:
 			why = "it has moved to " + m.Address
 		case m.Asleep && (run.Woke || s.now.Boot-run.Began > wakeTimeout):
-			why = "it was put to sleep from outside"
+			why = "it sleeps and should mine"
 		case s.now.Boot >= s.waits[run.Devices[0]].until:
 			why = run.Ailing
 		}

@@ -263,7 +263,7 @@ func TestAProcessGetsTimeToWakeItsMachine(t *testing.T) {
 	st.now.Boot += wakeTimeout
 	expect.Equal(t, "stops in time", effectsOf[Stop](st.apply(measuredAs(Machine{Address: "here", Asleep: true}))), nil)
 	st.now.Boot++
-	st.then("stop m0-e5-s1 SIGTERM 5s: it was put to sleep from outside", Tick{}, Tick{})
+	st.then("stop m0-e5-s1 SIGTERM 5s: it sleeps and should mine", Tick{}, Tick{})
 }
 
 func TestAMovedMachineGetsItsNewProcessAtATurn(t *testing.T) {

@@ -173,6 +173,8 @@ func doesSentence(d state.Device, x explain.DeviceExplanation, now workload.Inst
 		return fmt.Sprintf("%s mines %s and %s.", d.ID, d.Assigned.Option, nets)
 	case d.Assigned.Kind == workload.Training:
 		return fmt.Sprintf("%s runs job %d and %s.", d.ID, d.Assigned.Job, nets)
+	case d.Watched() && d.Hashing != nil:
+		return fmt.Sprintf("%s mines by itself and %s, by an estimate.", d.ID, nets)
 	case d.Intended == state.IntentAsFound:
 		return fmt.Sprintf("%s works on for its own pools, as Sluice found it.", d.ID)
 	case net < 0:

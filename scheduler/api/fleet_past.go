@@ -261,6 +261,7 @@ func (f *fleet) device(d state.Device, did []*sluicev1.Interval) *sluicev1.Fleet
 	for _, iv := range did {
 		iv.Defies = iv.Defies && !yielded(d.Kind, workload.UseKind(iv.Use))
 	}
+	d = *f.View.AsSeen(&d)
 	watts, _ := f.Watts(&d, f.Sample(&d))
 	m := &sluicev1.FleetDevice{Id: string(d.ID), Node: string(d.Node), Model: string(d.Model), Kind: string(d.Kind), Use: string(d.Use.Kind),
 		Assigned: string(d.Assigned.Kind), Sim: d.Sim, Defies: d.Defies.Cause != "" && !yielded(d.Kind, d.Use.Kind), Watts: watts, Past: did}

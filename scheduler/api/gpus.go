@@ -63,6 +63,7 @@ func (o *operator) fleetOf(v *state.View, ids []workload.DeviceID) *fleet {
 func (f *fleet) trainable(d *state.Device) bool { return f.decision().Trainable(d) }
 
 func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
+	d = *f.View.AsSeen(&d)
 	s := f.Sample(&d)
 	now := f.money()[d.ID]
 	assigned := d.Assigned.Kind
@@ -185,7 +186,7 @@ func (o *operator) ListNodes(context.Context, *sluicev1.ListNodesRequest) (*slui
 		}
 		for _, dev := range n.Devices {
 			d := v.Devices.Ref(dev)
-			countDevices(node.Devices, d.Use.Kind, 1)
+			countDevices(node.Devices, v.AsSeen(d).Use.Kind, 1)
 			if f.trainable(d) {
 				node.Devices.Trainable++
 			}

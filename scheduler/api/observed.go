@@ -60,7 +60,7 @@ func withDelivery(text string, d state.Device, g *sluicev1.Gpu) string {
 	} else if g.GetUsualHashrate() > 0 && d.Code != workload.FaultLow {
 		text += " It is below its usual " + workload.FormatHashrate(g.GetUsualHashrate()) + "."
 	}
-	if incident.FailsToDeliver(d) {
+	if incident.FailsToDeliver(d) || incident.ChangedByOthers(d) {
 		text += " Its fault: " + d.Note + "."
 	}
 	return text

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -112,10 +113,16 @@ func TestNetworkMiner(t *testing.T) {
 		return len(p.Report.Pools) == 2 && strings.HasSuffix(p.Report.Pools[1].URL, spare), fmt.Sprintf("%+v %s", p, agent.log())
 	})
 
-	// The command fails where the agent wakes the miner before the command has seen it sleep.
+	poll(t, 90*time.Second, "Sluice has seen its start through", func() (bool, string) {
+		marks, _ := filepath.Glob(filepath.Join(args[slices.Index(args, "--data-dir")+1], "miners", "*", "awake.json"))
+		return len(marks) == 1, agent.log()
+	})
 	cli{h: h}.run("", append([]string{"agent", "curtail", asic.Host, "--to", "sleep", "--within", "15s", "--data-dir", t.TempDir()}, reach...)...)
-	poll(t, 90*time.Second, "the agent sees it sleep", func() (bool, string) { return strings.Contains(agent.log(), "put to sleep from outside"), agent.log() })
-	poll(t, 90*time.Second, "a miner that was put to sleep by hand is woken", ours)
+	poll(t, 90*time.Second, "the agent sees it sleep", func() (bool, string) {
+		return strings.Contains(list()[0].Note, "somebody else has put it to sleep"), agent.log()
+	})
+	c.cli().must("", "gpu", "release", "n1", "--yes")
+	poll(t, 90*time.Second, "the released miner is woken", ours)
 
 	c.cli().must("", "policy", "apply", "--yes", "-f", h.write("park.yaml", "kind: Override\nname: call\nscope: {site: hall}\nuse: park\nuntil: 2099-01-01T00:00:00Z\nreason: test\n"))
 	poll(t, 60*time.Second, "the parked miner sleeps", func() (bool, string) {

@@ -14,6 +14,9 @@ import (
 type firmware struct {
 	slots  []workload.MineOrder
 	asleep bool
+	// lulled says that the sleep is somebody else's, and written that Sluice has set the slots.
+	lulled, written bool
+	steering        supervise.Steering
 	// overheated is how long the machine has hashed without cooling.
 	overheated time.Duration
 }
@@ -90,16 +93,27 @@ func sameSlots(a, b []workload.MineOrder) bool {
 
 // steer stands for `sluice agent steer`.
 func (p *proc) steer(m *machine) {
-	var rules supervise.Steering
-	slots, applied := p.run.Mine.ByPool(), false
+	f, order, applied := m.firmware, p.run.Mine, false
+	slots := order.ByPool()
 	check := func() bool {
-		if !p.stillThere() || m.silent() {
+		if !p.stillThere() || m.silent() || f.lulled {
 			return p.stillThere()
 		}
-		strays := applied && m.does().rate > 0 && !sameSlots(m.firmware.slots, slots)
-		if next := rules.Check(p.boot(), strays); next == supervise.GiveUp {
+		next := supervise.Leave
+		switch {
+		case !applied && (order.KeepsPools || (order.Yields && f.steering.Yielded)):
+			m.configure(f.slots)
+		case !applied && order.KeepsWorker && !f.written && !f.asleep && sameSlots(f.slots[:1], slots[:1]):
+			slots = f.slots
+		case !applied:
+			next = supervise.SetAgain
+		case !order.KeepsPools && m.does().rate > 0 && !sameSlots(f.slots, slots):
+			next = f.steering.Strayed(m.n.read().Wall, f.slots[0].Wallet, order.Yields)
+		}
+		if next == supervise.GiveUp {
 			p.end(1, reconcile.CauseSelf)
-		} else if next == supervise.SetAgain || !applied {
+		} else if next == supervise.SetAgain {
+			slots, f.written = order.ByPool(), true
 			m.configure(slots)
 		}
 		applied = true
@@ -107,6 +121,22 @@ func (p *proc) steer(m *machine) {
 	}
 	check()
 	p.n.w.every(steerEvery, check)
+}
+
+// outside returns what the driver knows of other people's orders.
+func (m *machine) outside() workload.Outside {
+	f := m.firmware
+	if f == nil {
+		return workload.Outside{}
+	}
+	seen := f.steering.Outside(m.n.read().Wall)
+	seen.Asleep = f.lulled || (f.asleep && m.watched())
+	return seen
+}
+
+func (m *machine) watched() bool {
+	watches := func(a workload.Assignment) bool { return a.Device == m.device.ID && a.Control == workload.ControlWatch }
+	return m.firmware != nil && m.n.plan != nil && slices.ContainsFunc(m.n.plan.Assignments, watches)
 }
 
 // addDetails completes a sample with what only the agent's supervision and the spare pools need.

@@ -20,9 +20,9 @@ func (n *node) supervise(report nodeReport) []workload.Sample {
 	}
 	inputs, found := make([]supervise.Input, len(n.machines)), map[workload.DeviceID]reconcile.Machine{}
 	for i, m := range n.machines {
-		inputs[i] = supervise.Input{Device: m.asDriven(), Sample: report.samples[i], Silent: m.silent()}
+		inputs[i] = supervise.Input{Device: m.asDriven(), Sample: report.samples[i], Silent: m.silent(), Outside: m.outside()}
 		if m.firmware != nil {
-			found[m.device.ID] = reconcile.Machine{Address: m.device.UUID, Asleep: m.firmware.asleep, Watts: workload.BoardWatts(m.most())}
+			found[m.device.ID] = reconcile.Machine{Address: m.device.UUID, Asleep: m.firmware.asleep && !m.firmware.lulled, Watts: workload.BoardWatts(m.most())}
 		}
 	}
 	round := n.supervisor.Observe(n.control.Now(n.read()), &n.control.State, inputs)
@@ -33,6 +33,11 @@ func (n *node) supervise(report nodeReport) []workload.Sample {
 			n.describe(d)
 		}
 		m.verdict = round.Samples[i].Verdict
+	}
+	for _, d := range round.Released {
+		if f := n.machines[d.ID.Slot()].firmware; f != nil {
+			f.lulled, f.steering = false, supervise.Steering{}
+		}
 	}
 	for _, id := range round.Reboots {
 		n.machines[id.Slot()].restart()
@@ -62,7 +67,7 @@ func (m *machine) asDriven() workload.Device {
 func (n *node) applyRestOrders() {
 	for _, m := range n.machines {
 		switch id := m.device.ID; {
-		case m.firmware == nil || m.busy() || m.silent():
+		case m.firmware == nil || m.busy() || m.silent() || m.firmware.lulled:
 		case n.control.State.Resting(n.control.Now(n.read()))[id]:
 			m.sleep()
 		case n.control.State.MayWorkAsFound(id):

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/device/supervise"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -104,5 +106,43 @@ func (h miningHall) hangs(m *machine, part span) {
 		if m.hung {
 			m.restart()
 		}
+	})
+}
+
+// lulls lets a technician put a machine to sleep on its own page, and wake it at the end. Nobody else may wake it.
+func (h miningHall) lulls(m *machine, part span) {
+	f := m.firmware
+	h.during(part, func() { f.lulled, f.asleep = f.lulled || !f.asleep, true }, func() {
+		if !f.lulled {
+			return
+		}
+		if !f.asleep {
+			h.t.Errorf("%s: got it awake, want the technician's sleep to stand", m.device.ID)
+		}
+		f.lulled = false
+		m.configure(f.slots)
+	})
+}
+
+// rivalEvery is how often a second manager looks at its machine.
+const rivalEvery = 5 * time.Minute
+
+// contests lets a second manager keep a machine on its own worker. A person then removes it, and takes the machine back.
+func (h miningHall) contests(m *machine, part span) {
+	own := m.firmware.slots
+	theirs := slices.Clone(own)
+	theirs[0].Wallet = "the rival's worker"
+	for at := part.from; at < part.until; at += rivalEvery {
+		h.after(at-h.now, func() {
+			if !m.firmware.asleep {
+				m.configure(theirs)
+			}
+		})
+	}
+	h.after(part.until-h.now, func() {
+		if h.alone && !m.firmware.asleep {
+			m.configure(own)
+		}
+		m.firmware.steering = supervise.Steering{}
 	})
 }

@@ -50,6 +50,8 @@ var hallFaults = []hallFault{
 	{"card hangs", time.Hour, 8 * time.Hour, func(h miningHall, _ *machine, part span) { h.hangs(h.gpus.machines[0], part) }},
 	{"board dies", time.Hour, 8 * time.Hour, func(h miningHall, m *machine, part span) { h.breaks(m, &m.lacksBoard, part) }},
 	{"board weakens", time.Hour, 8 * time.Hour, func(h miningHall, m *machine, part span) { h.breaks(m, &m.weak, part) }},
+	{"technician works", 5 * time.Minute, 4 * time.Hour, miningHall.lulls},
+	{"second manager", 10 * time.Minute, 8 * time.Hour, miningHall.contests},
 }
 
 // drawMiningHall draws twelve ASICs, two of which start slowly, and a rig.

@@ -41,7 +41,7 @@ func (n *node) recordWork(samples []workload.Sample) {
 		return
 	}
 	for i, m := range n.machines {
-		n.work.Add(samples[i], m.activity(), now.Market+now.Late/2, 1)
+		n.work.Add(samples[i], valueIf(m.watched(), worklog.Watched, m.activity()), now.Market+now.Late/2, 1)
 	}
 }
 

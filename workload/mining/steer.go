@@ -13,6 +13,20 @@ func ControlsDevice(order workload.MineOrder) bool {
 	return len(order.Command) > 2 && order.Command[1] == "agent" && order.Command[2] == "steer"
 }
 
+// restraintArgs returns the flags of `sluice agent steer` for what an order leaves alone.
+func restraintArgs(order workload.MineOrder) (args []string) {
+	if order.KeepsPools {
+		args = append(args, "--keep-pools")
+	}
+	if order.KeepsWorker {
+		args = append(args, "--keep-worker-of="+order.Wallet)
+	}
+	if order.Yields {
+		args = append(args, "--yield")
+	}
+	return args
+}
+
 // withAllPools repeats the option --pool of an expanded command line for each endpoint. This lets an
 // ASIC fail over by itself, even while no agent runs.
 func withAllPools(argv []string, order workload.MineOrder, local Local) ([]string, error) {

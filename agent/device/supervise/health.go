@@ -38,6 +38,9 @@ func (s *Supervisor) Describe(d workload.Device) workload.Device {
 	if w := s.watches[d.ID]; w != nil && w.heat.paused {
 		fault = Fault{Code: workload.FaultHot, Text: w.heat.pauseText}
 	}
+	if w := s.watches[d.ID]; w != nil {
+		fault = w.withOutside(fault)
+	}
 	switch {
 	case fault.Code == "":
 	case d.Health == workload.Healthy:

@@ -21,7 +21,7 @@ func (s *Supervisor) Probed(address string, reachable bool) {
 // unreachable reports whether the probes explain why a device gets no work.
 func (s *Supervisor) unreachable(w *watch) bool {
 	switch {
-	case w.run.Mine == nil:
+	case w.run.Mine == nil, w.run.Mine.KeepsPools:
 		return false
 	case w.needsFailover():
 		all := w.run.Mine.Endpoints

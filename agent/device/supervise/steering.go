@@ -1,38 +1,59 @@
 package supervise
 
-import "time"
+import (
+	"fmt"
+	"time"
 
-// Steering holds the rules of the process that keeps one machine on its ordered pools. That process outlives the
-// agent, so it has its own state. It writes only settings that differ, and waits without limit for a machine that
-// has them and does not hash: restarts are the Supervisor's. The zero value is ready.
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Steering holds the rules by which a machine is kept on its ordered pools. The process that does so outlives the
+// agent, and stores this value with the machine for its successors. It writes only settings that differ, and waits
+// without limit for a machine that has them and does not hash: restarts are the Supervisor's. The zero value is ready.
 type Steering struct {
-	resets    int
-	lastReset time.Duration
+	Resets    int              `json:"resets,omitempty"`
+	LastReset workload.Instant `json:"last_reset,omitempty"` // real clock of the node
+	Stray     string           `json:"stray,omitempty"`      // The machine then worked for this user and pool.
+	// Yielded says that the pools are left to somebody else, until a person releases the machine.
+	Yielded bool `json:"yielded,omitempty"`
 }
 
 // Steer is what that process does next.
 type Steer uint8
 
 const (
-	Leave    Steer = iota // The machine starts, has no pool, or works for any of its ordered slots.
+	Leave    Steer = iota // The process leaves the pools as they are.
 	SetAgain              // The process writes the ordered pools.
-	GiveUp                // Somebody else controls the machine. The process puts it to sleep, and fails.
+	GiveUp                // The machine must not work for a stranger. The process puts it to sleep, and fails.
 )
 
 // The count of resets begins anew after resetWindow, as a machine returns from each repair with the workshop's pool.
 const maxResets, resetWindow = 3, time.Hour
 
-// Check takes one reading at a monotonic time. A machine strays if it hashes, and names a pool or user that was not ordered.
-func (s *Steering) Check(now time.Duration, strays bool) Steer {
-	if !strays {
+// UndoneFor is how long a device shows that Sluice has undone a change.
+const UndoneFor = 10 * time.Minute
+
+// Strayed takes a reading in which the machine hashes for a user or pool that was not ordered.
+func (s *Steering) Strayed(now workload.Instant, stray string, yields bool) Steer {
+	if now.Sub(s.LastReset) > resetWindow {
+		s.Resets = 0
+	}
+	s.Yielded = yields && (s.Yielded || s.Resets > 0) // Each further round would cost the machine two starts.
+	if s.Yielded {
 		return Leave
 	}
-	if now-s.lastReset > resetWindow {
-		s.resets = 0
-	}
-	s.resets, s.lastReset = s.resets+1, now
-	if s.resets > maxResets {
+	s.Resets, s.LastReset, s.Stray = s.Resets+1, now, stray
+	if s.Resets > maxResets {
 		return GiveUp
 	}
 	return SetAgain
+}
+
+// Outside describes the resets for people. Each has its own text, so that each enters the cluster's log.
+func (s Steering) Outside(now workload.Instant) workload.Outside {
+	seen := workload.Outside{Contested: s.Yielded}
+	if s.Resets > 0 && now.Sub(s.LastReset) < UndoneFor {
+		seen.Undone = fmt.Sprintf("somebody set it to work for %s, and Sluice has undone that (change %d)", s.Stray, s.Resets)
+	}
+	return seen
 }

@@ -49,7 +49,8 @@ type Input struct {
 	// Sample is the driver's. It repeats no older figures.
 	Sample workload.Sample
 	// Silent says that the device does not answer at all, so that no order would reach it.
-	Silent bool
+	Silent  bool
+	Outside workload.Outside
 	// Stats are the newest of this run's miner. Their hashrate is -1 while the miner no longer answers.
 	Stats *mining.Stats
 	// Baseline is the rate that pools have accepted from this device and miner, in milli-hashes/s; 0 if unknown.
@@ -105,6 +106,7 @@ type watch struct {
 	level    level
 	finding  finding
 	recovery recovery
+	outside  workload.Outside
 }
 
 // New returns a Supervisor that keeps its lasting state in memory.
@@ -125,6 +127,7 @@ func (s *Supervisor) Observe(now reconcile.Now, state *reconcile.State, inputs [
 		s.release(&round, w, in, now)
 		hot := s.checkHeat(w, in, now, state.Boot)
 		s.advanceLadder(&round, w, in, now, state.Boot)
+		w.outside = in.Outside
 		sample := s.judge(w, in, now.Boot, state.AwakeAsFound(in.Device.ID))
 		sample.Hot = hot
 		s.recordFault(w, in, now)

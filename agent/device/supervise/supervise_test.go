@@ -252,13 +252,17 @@ func TestThePolicysLimitEndsTenDegreesLower(t *testing.T) {
 }
 
 func TestSteeringGivesUpOnlyInATugOfWar(t *testing.T) {
-	var s Steering
-	var got []Steer
-	for _, minute := range []time.Duration{1, 2, 3, 70, 71, 72, 73} {
-		expect.Equal(t, "a machine in order", s.Check(minute*time.Minute, false), Leave)
-		got = append(got, s.Check(minute*time.Minute, true))
+	for yields, want := range map[bool][]Steer{
+		false: {SetAgain, SetAgain, SetAgain, SetAgain, GiveUp, SetAgain},
+		true:  {SetAgain, SetAgain, Leave, Leave, Leave, Leave},
+	} {
+		var s Steering
+		var got []Steer
+		for _, minute := range []workload.Instant{1, 70, 71, 72, 73, 200} {
+			got = append(got, s.Strayed(minute*60_000, "a stranger", yields))
+		}
+		expect.Equal(t, "steps", got, want)
 	}
-	expect.Equal(t, "steps", got, []Steer{SetAgain, SetAgain, SetAgain, SetAgain, SetAgain, SetAgain, GiveUp})
 }
 
 func BenchmarkAThousandMachines(b *testing.B) {

@@ -75,8 +75,12 @@ func (s *Supervisor) judge(w *watch, in *Input, now time.Duration, awakeAsFound 
 	if w.finding.good || w.finding.verdict == workload.VerdictLow || (w.order.Mine == nil && !w.start.active) {
 		w.stopped = 0
 	}
+	if in.Outside.Asleep {
+		return w.leaveAsleep(&e)
+	}
+	watched := w.order.Control == workload.ControlWatch || in.Device.Driver == workload.DriverObserved
 	mines := w.run.Mine != nil && w.run.Phase == reconcile.RunRunning
-	worksAlone := unsteered && (e.rate > 0 || (awakeAsFound && w.start.active && w.start.run == ""))
+	worksAlone := unsteered && (e.rate > 0 || watched || (awakeAsFound && w.start.active && w.start.run == ""))
 	if !mines && !worksAlone {
 		w.start, w.finding = start{}, finding{}
 		if w.order.Mine != nil && !w.heat.paused && !s.isCut(w) {
@@ -134,7 +138,7 @@ func (w *watch) begin(now time.Duration, machine bool) {
 // worksFor reports whether a pool that a device names is one of the order's, as far as that is known.
 func worksFor(order *workload.MineOrder, pool string) bool {
 	ordered := func(endpoint string) bool { return workload.HostPort(endpoint) == workload.HostPort(pool) }
-	return pool == "" || len(order.Endpoints) == 0 || slices.ContainsFunc(order.AllEndpoints(), ordered)
+	return pool == "" || order.KeepsPools || len(order.Endpoints) == 0 || slices.ContainsFunc(order.AllEndpoints(), ordered)
 }
 
 func (w *watch) warmup() time.Duration {

@@ -27,7 +27,12 @@ type Activity struct {
 	Epoch workload.Epoch
 	// Endpoints are those of the ordered pool.
 	Endpoints []string
+	// AnyPool says that the machine's owner chooses its pools, so that each of them pays.
+	AnyPool bool
 }
+
+// Watched is the activity of a machine that gets no orders.
+var Watched = Activity{Use: workload.Mining, AnyPool: true}
 
 // Log holds the spans of all devices, oldest first. The zero value is ready.
 type Log struct {
@@ -91,7 +96,7 @@ func (l *Log) Add(s workload.Sample, activity Activity, at workload.Instant, spe
 // paidHashrate is what the device hashes for the ordered pool.
 func paidHashrate(s workload.Sample, activity Activity) int64 {
 	ours := func(endpoint string) bool { return workload.HostPort(endpoint) == workload.HostPort(s.Pool) }
-	if activity.Use != workload.Mining || s.NoPool || (s.Pool != "" && !slices.ContainsFunc(activity.Endpoints, ours)) {
+	if activity.Use != workload.Mining || s.NoPool || (s.Pool != "" && !activity.AnyPool && !slices.ContainsFunc(activity.Endpoints, ours)) {
 		return 0
 	}
 	return max(s.Hashrate, -1)

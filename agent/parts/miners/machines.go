@@ -21,7 +21,7 @@ func Machines(set *device.Set) map[workload.DeviceID]reconcile.Machine {
 			if out == nil {
 				out = map[workload.DeviceID]reconcile.Machine{}
 			}
-			out[d.ID] = reconcile.Machine{Address: address, Asleep: asleep, Watts: set.WorkingWatts(d)}
+			out[d.ID] = reconcile.Machine{Address: address, Asleep: asleep && !set.Outside(d.ID).Asleep, Watts: set.WorkingWatts(d)}
 		}
 	}
 	return out
@@ -39,6 +39,11 @@ func ApplyRestOrders(set *device.Set, state reconcile.State, now reconcile.Now) 
 	for _, run := range state.Runs { // a set: order does not matter
 		held[run.Devices[0]] = true
 	}
+	if state.Plan != nil {
+		for _, a := range state.Plan.Assignments {
+			set.SetControl(a.Device, a.Control)
+		}
+	}
 	for _, d := range set.Devices() {
 		set.Rest(d.ID, resting[d.ID], state.MayWorkAsFound(d.ID))
 		if state.Waiting(d.ID) && !held[d.ID] && d.Seat.Address != "" {
@@ -49,9 +54,12 @@ func ApplyRestOrders(set *device.Set, state reconcile.State, now reconcile.Now) 
 
 // MarkLimits tells the pilot whether it may leave its machines mining when the node shuts down.
 func (mm *Manager) MarkLimits(plan *workload.NodePlan) {
+	if plan == nil {
+		return
+	}
 	file := shim.UnlimitedFile(mm.Runner.Dir("any"))
 	_, err := os.Stat(file)
-	marked, unlimited := err == nil, len(plan.Bans)+len(plan.Caps) == 0
+	marked, unlimited := err == nil, !plan.LimitedSoon(mm.Clocks().Market)
 	switch {
 	case marked == unlimited:
 		return

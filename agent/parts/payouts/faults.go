@@ -15,7 +15,10 @@ const Fault = "payout"
 
 // WithFault shows a device's payout fault, unless the device is out of service.
 func (g *Guard) WithFault(d workload.Device) workload.Device {
-	text := cmp.Or(g.barred[d.ID], g.strays[d.ID])
+	text := g.barred[d.ID]
+	if stray := g.strays[d.ID]; text == "" && stray != "" && d.Code != workload.FaultContested && g.Order(d.ID).Control.SetsPools() {
+		text = stray
+	}
 	if suspects := g.config.Stored.Suspects[d.ID]; text == "" && len(suspects) > 0 {
 		text = suspects.Fault(g.Order(d.ID), g.payoutTime())
 	}

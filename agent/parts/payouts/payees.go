@@ -61,10 +61,12 @@ func (p payees) validatePlan(plan *workload.NodePlan) (payees, map[workload.Devi
 	}
 	for i := range plan.Assignments {
 		a := &plan.Assignments[i]
+		a.Control = "" // No server can lower the guard.
 		if a.Mine == nil {
 			continue
 		}
 		a.Mine = payout.WithSignedSpares(terms, *a.Mine)
+		a.Mine.KeepsPools, a.Mine.Yields = false, false
 		if a.Barred = payout.ValidateOrder(terms, *a.Mine); a.Barred == "" {
 			signed[a.Mine.Coin] = a.Mine.Wallet
 			continue
@@ -135,6 +137,10 @@ func (p Payee) ObserveSample(run reconcile.Run, s workload.Sample, ordered strin
 	if account, _, _ := strings.Cut(s.User, "."); p.run == run.ID && p.confirmed && account == run.Mine.Wallet {
 		s.User = ordered
 	}
+	pays := func(order workload.MineOrder) bool { return strings.HasPrefix(s.User+".", order.Wallet+".") }
+	if run.Mine.KeepsWorker && slices.ContainsFunc(run.Mine.ByPool(), pays) {
+		s.User = ordered
+	}
 	return p.observeUser(run.ID, s.User, ordered, now)
 }
 
@@ -155,6 +161,9 @@ func (g *Guard) CheckPayees(fresh []workload.Sample) {
 		if run.Phase != reconcile.RunRunning || !part.Steers(run) || stored == nil || stored.Port == 0 {
 			continue
 		}
+		if run.Mine.KeepsPools {
+			continue
+		}
 		s, tells := named[run.Devices[0]]
 		if !tells {
 			continue
@@ -171,7 +180,7 @@ func (g *Guard) CheckPayees(fresh []workload.Sample) {
 		p, strays, healed := g.payees[s.Device].ObserveSample(run, s, argv[at], now)
 		g.payees[s.Device] = p
 		if strays {
-			g.strays[dev.ID] = "it was set to work for " + s.User + " at " + s.Pool + " instead of " + argv[at] + ", and is set back"
+			g.strays[dev.ID] = "it was set to work for " + s.User + " at " + s.Pool + " instead of " + argv[at]
 			g.Log.Warn("miner", "device", dev.ID, "fault", Fault, "text", g.strays[dev.ID])
 			g.Inventory.Report()
 		}

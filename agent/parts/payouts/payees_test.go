@@ -133,3 +133,17 @@ func payoutKey(t *testing.T) (ed25519.PrivateKey, string) {
 	}
 	return key, public
 }
+
+func TestNoPlanLowersTheControlOfANodeWithAKey(t *testing.T) {
+	_, public := payoutKey(t)
+	for key, lowered := range map[string]bool{public: false, NoPayoutKey: true} {
+		order := &workload.MineOrder{Restraint: workload.Restraint{KeepsPools: true, Yields: true}}
+		plan := &workload.NodePlan{Assignments: []workload.Assignment{{Mine: order}, {Control: workload.ControlWatch}}}
+		payees{}.withConfiguredKey(key).validatePlan(plan)
+		order = plan.Assignments[0].Mine
+		got := [3]bool{order.KeepsPools, order.Yields, plan.Assignments[1].Control != ""}
+		if want := [3]bool{lowered, lowered, lowered}; got != want {
+			t.Errorf("key %s: got %v, want %v", key, got, want)
+		}
+	}
+}

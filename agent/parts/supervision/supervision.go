@@ -82,7 +82,7 @@ func (sv *Manager) Supervise(fresh []workload.Sample, silent []bool) []workload.
 
 // supervisorInput describes a device without its figures.
 func (sv *Manager) supervisorInput(d workload.Device) supervise.Input {
-	in := supervise.Input{Device: d}
+	in := supervise.Input{Device: d, Outside: sv.Devices.Outside(d.ID)}
 	if _, listed := sv.config.Memory.Ladder[d.UUID]; listed {
 		driver, _ := sv.Devices.Driver(d.ID)
 		_, in.CanReset = driver.(device.Resetter)
@@ -111,6 +111,7 @@ func (sv *Manager) carryOut(round supervise.Round) {
 	for _, d := range round.Released {
 		sv.Log.Info("device released by a person", "device", d.ID, "uuid", d.UUID)
 		sv.Miners.DropBenchmarks(d)
+		sv.Devices.Reclaim(d.ID)
 	}
 	for _, r := range round.Repairs {
 		sv.startRepair(r.Device.ID, r.Device.UUID, r.Effect)

@@ -27,6 +27,13 @@ func (sm *Sampler) RecordWork(list []workload.Sample) {
 	}
 	at := now.Market + now.Late/2
 	activities := map[workload.DeviceID]worklog.Activity{}
+	if plan := sm.State().Plan; plan != nil {
+		for _, a := range plan.Assignments {
+			if a.Control == workload.ControlWatch {
+				activities[a.Device] = worklog.Watched
+			}
+		}
+	}
 	for _, run := range sm.State().Runs { // Runs share no device, so the order does not matter.
 		if run.Phase == reconcile.RunStarting {
 			continue
@@ -34,7 +41,7 @@ func (sm *Sampler) RecordWork(list []workload.Sample) {
 		for i, id := range run.Devices {
 			activity := worklog.Activity{Use: run.Kind, Epoch: run.Epochs[i]}
 			if run.Mine != nil {
-				activity.Endpoints = run.Mine.AllEndpoints()
+				activity.Endpoints, activity.AnyPool = run.Mine.AllEndpoints(), run.Mine.KeepsPools
 			}
 			activities[id] = activity
 		}

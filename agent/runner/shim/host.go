@@ -189,7 +189,7 @@ func (h *hosted) watchLease() {
 // lease wants no mining without Sluice.
 const openLease = 12 * time.Hour
 
-// UnlimitedFile names a file beside the directory of runs. It exists while the node's plan has no ban and no cap.
+// UnlimitedFile names a file beside the directory of runs. It exists while the node's plan has no ban or cap soon.
 func UnlimitedFile(runDir string) string { return filepath.Join(runDir, "..", "..", "unlimited") }
 
 // terminate ends the workload with its host, as when the node shuts down. Without a limit in sight, the workload

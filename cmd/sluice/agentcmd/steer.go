@@ -43,6 +43,7 @@ type controlFlags struct {
 	pools                      []string
 	spare                      struct{ pools, workers, passwords []string }
 	worker, password, logLevel string
+	keepPools                  bool
 	base                       control.Session
 }
 
@@ -53,6 +54,9 @@ func (o *controlFlags) addFlags(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.spare.pools, "spare-pool", nil, "further pool with a user of its own; repeat for more")
 	f.StringArrayVar(&o.spare.workers, "spare-worker", nil, "user at each --spare-pool")
 	f.StringArrayVar(&o.spare.passwords, "spare-password", nil, "password at each --spare-pool")
+	f.BoolVar(&o.keepPools, "keep-pools", false, "leave the device's pools and workers alone")
+	f.StringVar(&o.base.Account, "keep-worker-of", "", "account at which the device keeps its own worker name")
+	f.BoolVar(&o.base.Yields, "yield", false, "leave the pools to another program that keeps changing them")
 	f.Int64Var(&o.base.Power, "power", 0, "power target in watts; 0 keeps the current target")
 	f.StringVar(&o.base.API, "api", "", "loopback address of the statistics API; its token comes from "+minerapi.TokenEnv)
 	f.DurationVar(&o.base.Every, "every", 15*time.Second, "how often to poll the device")
@@ -75,6 +79,10 @@ func (o *controlFlags) newSession(a *command.App) (*control.Session, error) {
 	}
 	if s.Pools, err = o.poolSettings(); err != nil {
 		return nil, err
+	}
+	s.Mirrors = max(len(s.Pools)-len(o.spare.pools)-1, 0)
+	if o.keepPools {
+		s.Pools = nil
 	}
 	if file := a.Env(device.EnvRelief); file != "" {
 		s.Relieved = func() bool { _, err := os.Stat(file); return err == nil }

@@ -176,7 +176,9 @@ func (r *rigAnswers) findASICs(v setupDialogue) error {
 	}
 	if len(r.asics) > 0 {
 		r.doc.Miners = append(r.doc.Miners, config.RigMiner{Name: asicMiner})
-		v.printLine("When Sluice takes an ASIC over, it replaces its worker name and all its pools. For a spare pool, name the coin twice.")
+	}
+	if len(r.asics) > 0 && r.doc.Control.SetsPools() {
+		v.printLine("Sluice will replace all pools of the ASICs, unless you give --control watch or power. For a spare pool, name the coin twice.")
 	}
 	return nil
 }

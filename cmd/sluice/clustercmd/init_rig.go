@@ -22,6 +22,7 @@ import (
 type rigAnswers struct {
 	enabled                      bool
 	miners, minerDir, powerPrice string
+	control                      string
 	prices, pricesURL, usdRate   string
 	pools, asicPower             []string
 	minerFlags                   agentcmd.MinerFlags
@@ -37,7 +38,7 @@ type rigAnswers struct {
 }
 
 // rigFlags are the flags that need --rig.
-var rigFlags = []string{"miners", "miner-logins", "miner-ports", "miner-dir", "asic-power", "power-price", "prices", "prices-url", "usd-rate", "pool"}
+var rigFlags = []string{"miners", "miner-logins", "miner-ports", "miner-dir", "control", "asic-power", "power-price", "prices", "prices-url", "usd-rate", "pool"}
 
 // rigQuestions names the general questions of `sluice cluster init` that are still asked with --rig.
 var rigQuestions = []string{"zone", "cap"}
@@ -49,6 +50,7 @@ func (r *rigAnswers) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&r.enabled, "rig", false, "make this machine a node too: find its devices and miners, and write a policy that mines")
 	f.StringVar(&r.miners, "miners", "", "ASICs of the rig, as addresses, ranges and CSV files; Sluice contacts no other address")
 	r.minerFlags.Add(cmd)
+	f.StringVar(&r.control, "control", "", "what Sluice may do to the ASICs: watch, power or full (the default)")
 	f.StringVar(&r.minerDir, "miner-dir", setup.MinerDir, "folder with the rig's mining programs; the PATH is searched too")
 	f.StringArrayVar(&r.asicPower, "asic-power", nil, "draw of an ASIC model that reports none, as 'Antminer S19 Pro=3250W'; repeat for more")
 	f.StringVar(&r.powerPrice, "power-price", "", "the rig's price of power, such as '0.06 USD/kWh'")
@@ -69,6 +71,10 @@ func (r *rigAnswers) collectAnswers(v setupDialogue, cluster *clusterAnswers) er
 	r.currency = "USD"
 	if err := r.validateRig(r.doc); err != nil {
 		return answerError("prices", err)
+	}
+	r.doc.Control = workload.Control(r.control)
+	if err := r.validateRig(r.doc); err != nil {
+		return answerError("control", err)
 	}
 	r.doc.PricesURL = r.pricesURL
 	if err := r.validateRig(r.doc); err != nil {

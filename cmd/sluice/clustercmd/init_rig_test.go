@@ -115,7 +115,7 @@ func TestRigAsksAndAsksAgain(t *testing.T) {
 	if got := strings.Count(asked, "error:"); got != 11 {
 		t.Errorf("got %d errors, want one for each of 11 wrong answers:\n%s", got, asked)
 	}
-	for _, want := range []string{"replaces its worker name and all its pools", "gave no ranking", "Coins for these devices: BCH, BTC"} {
+	for _, want := range []string{"will replace all pools of the ASICs", "gave no ranking", "Coins for these devices: BCH, BTC"} {
 		if !strings.Contains(asked, want) {
 			t.Errorf("got\n%swant %q", asked, want)
 		}

@@ -102,6 +102,9 @@ func gpuResumeCommand(a *command.App) *cobra.Command {
 			edit.Revision = revision
 			err := policycmd.EditOverrides(ctx, a, "", edit, policycmd.OverrideFlags{ApplyOptions: o}, "Resume "+g.String()+"?")
 			if workload.KindOf(err) == workload.NotFound {
+				if left := explainLeftToOthers(ctx, fleet, &g); left != nil {
+					return left
+				}
 				return policycmd.ExplainMissingOverride(ctx, c, fleet, single, resumption, err)
 			}
 			return err

@@ -32,6 +32,8 @@ func gpuReleaseCommand(a *command.App) *cobra.Command {
 			"passes, it mines on probation for half an hour, or until the next release. An\n" +
 			"offline node gets the release when it is back. To end a person's park,\n" +
 			"use \"sluice gpu resume\".\n\n" +
+			"A release also takes back ASICs that somebody else has put to sleep or keeps\n" +
+			"setting to other pools.\n\n" +
 			"The audit records the release, its reason and its author.",
 		Args: g.checkArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -81,8 +83,8 @@ func releaseDevices(ctx context.Context, a *command.App, g *deviceSelector, reas
 	return errors.Join(failed...)
 }
 
-// listQuarantinedDevices returns the IDs of the selected devices that are in quarantine, on probation or named. It fails if an
-// argument or the place has no such device.
+// listQuarantinedDevices returns the IDs of the selected devices that are in quarantine, on probation, left to others or named.
+// It fails if an argument or the place has no such device.
 func listQuarantinedDevices(ctx context.Context, fleet *place.Fleet, g *deviceSelector) (ids []string, err error) {
 	devices, err := g.devices(ctx, fleet)
 	if err != nil {
@@ -90,7 +92,7 @@ func listQuarantinedDevices(ctx context.Context, fleet *place.Fleet, g *deviceSe
 	}
 	held := slices.DeleteFunc(devices, func(d *sluicev1.Gpu) bool {
 		named := slices.ContainsFunc(g.scopes, func(s config.Scope) bool { return string(s.Device) == d.GetId() })
-		return !named && d.GetHealth() != string(workload.InQuarantine) && d.GetHealth() != string(workload.OnProbation)
+		return !named && !leftToOthers(d) && d.GetHealth() != string(workload.InQuarantine) && d.GetHealth() != string(workload.OnProbation)
 	})
 	for _, s := range g.scopes {
 		if !slices.ContainsFunc(held, func(d *sluicev1.Gpu) bool { return s.Includes(doctor.DeviceScope(d)) }) {
@@ -102,4 +104,20 @@ func listQuarantinedDevices(ctx context.Context, fleet *place.Fleet, g *deviceSe
 		ids = append(ids, d.GetId())
 	}
 	return ids, nil
+}
+
+// leftToOthers reports whether somebody else's order to an ASIC stands until a release.
+func leftToOthers(d *sluicev1.Gpu) bool {
+	return d.GetHealthCode() == workload.FaultAsleep || d.GetHealthCode() == workload.FaultContested
+}
+
+// explainLeftToOthers returns an error that leads to a release if a selected device needs one, or else nil.
+func explainLeftToOthers(ctx context.Context, fleet *place.Fleet, g *deviceSelector) error {
+	devices, _ := g.devices(ctx, fleet) // The caller has another error to show.
+	i := slices.IndexFunc(devices, leftToOthers)
+	if i < 0 {
+		return nil
+	}
+	id := cli.Clean(devices[i].GetId())
+	return workload.Errorf(workload.NotFound, "%s has no override of its own: %s", id, cli.Clean(devices[i].GetNote())).Hint("sluice gpu release %s", id)
 }

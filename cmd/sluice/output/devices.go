@@ -39,6 +39,8 @@ func UseCell(g *sluicev1.Gpu) string {
 			return WithObserved(use, verdictMarks[workload.Verdict(g.GetVerdict())])
 		}
 		return use
+	case g.GetHealthCode() == workload.FaultAsleep:
+		return "asleep"
 	case g.GetHealthCode() == "":
 		return use + ", degraded"
 	}

@@ -19,7 +19,7 @@ func collectDefying(gauge gaugeFunc, sums *metering.Summary) {
 	defied, ordered := map[workload.SiteName]int64{}, map[workload.SiteName]int64{}
 	for _, g := range sums.Groups {
 		ordered[g.Site] += g.Ordered
-		if g.Defies != "" && g.Use != workload.Mining {
+		if g.Defies != "" && (g.Use != workload.Mining || g.Devices[0].Watched()) {
 			causes[g.Defies] += len(g.Devices)
 			defied[g.Site] += g.Watts
 		}

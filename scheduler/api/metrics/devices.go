@@ -192,7 +192,7 @@ func (m *Metrics) writeDevices(out *bufio.Writer) {
 		devicePool.Put(buffer)
 	}()
 	for _, d := range v.Devices.Refs() {
-		devices = append(devices, sampledDevice{d, f.Sample(d)})
+		devices = append(devices, sampledDevice{f.View.AsSeen(d), f.Sample(d)})
 	}
 	for _, s := range deviceMetrics {
 		out.WriteString("# HELP " + s.name + " " + s.help + "\n# TYPE " + s.name + " " + s.kind + "\n")

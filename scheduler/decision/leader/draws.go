@@ -110,6 +110,8 @@ func (u *usage) observe(v *state.View, d *state.Device, s workload.Sample) (stat
 	}
 	if v.Has(state.FeatureReadings) && d.Use.Kind == workload.Mining {
 		drew.Hashing = u.hashing(v, d, s)
+	} else if d.Watched() {
+		drew.Hashing = u.watchedHashing(v, d, s)
 	}
 	if s.Watts > 0 && (startsHashing(d.Hashing, drew.Hashing) || jumpsWithoutWork(drew, s.Watts)) {
 		drew.Watts = workload.BoardWatts(u.watts.restart(int64(s.Watts)))
@@ -154,7 +156,7 @@ func (u *usage) hashing(v *state.View, d *state.Device, s workload.Sample) *stat
 		next = state.Hashing{Lost: true}
 	case rate == unknown:
 		if d.Hashing != nil {
-			next.Unpaid, next.Spare = d.Hashing.Unpaid, d.Hashing.Spare
+			next.Unpaid, next.Spare, next.Own = d.Hashing.Unpaid, d.Hashing.Spare, d.Hashing.Own
 		}
 	default:
 		next = u.hashingFor(v, d, s, next.Hashrate)
@@ -163,6 +165,15 @@ func (u *usage) hashing(v *state.View, d *state.Device, s workload.Sample) *stat
 		return d.Hashing
 	}
 	return &next
+}
+
+// watchedHashing is hashing for a watched machine. It returns nil while the machine sleeps.
+func (u *usage) watchedHashing(v *state.View, d *state.Device, s workload.Sample) *state.Hashing {
+	if s.Verdict == "" && s.Hashrate == 0 {
+		u.hash = tracker{}
+		return nil
+	}
+	return u.hashing(v, d, s)
 }
 
 // showsNoWork reports whether a node sees neither a rate nor a load that could stand for one.
@@ -180,6 +191,9 @@ func rateOf(d *state.Device, s workload.Sample) int64 {
 
 // hashingFor credits a hashrate to the pool that a sample names. Nobody pays for a pool that the policy lacks.
 func (u *usage) hashingFor(v *state.View, d *state.Device, s workload.Sample, hashrate int64) state.Hashing {
+	if d.KeepsPools(v.Policy) { // Its owner has chosen the pool, so any pool pays.
+		return state.Hashing{Hashrate: hashrate, Unpaid: s.NoPool, Own: d.PricingPool(v.Policy, s.Pool)}
+	}
 	if s.Pool != u.pool || v.Edition() != u.edition {
 		u.pool, u.edition = s.Pool, v.Edition()
 		u.foreign = s.Pool != "" && !market.OwnPool(v.Policy, s.Pool)

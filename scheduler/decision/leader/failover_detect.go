@@ -64,7 +64,9 @@ type run struct {
 func (c *nodeCheck) takeSamples(sample func(workload.DeviceID) (workload.Sample, bool)) {
 	for _, d := range c.devices {
 		r := c.runs[d.ID]
-		if d.Assigned.Kind != workload.Mining || !d.Usable() || d.Use.Kind == workload.Offline {
+		// Such a machine says nothing about the ordered pool.
+		inOtherHands := d.KeepsPools(c.view.Policy) || d.Code == workload.FaultAsleep || d.Code == workload.FaultContested
+		if d.Assigned.Kind != workload.Mining || !d.Usable() || d.Use.Kind == workload.Offline || inOtherHands {
 			if r != nil && d.Failed != nil {
 				*r = run{crashing: r.crashing}
 			} else {

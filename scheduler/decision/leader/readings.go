@@ -212,7 +212,7 @@ func (r *Readings) watchOf(v *state.View, d *state.Device) *watch {
 	_, part := workload.PartOf(d.Model)
 	switch {
 	case part:
-	case rating.Unmanaged():
+	case rating.Unmanaged(), d.Watched():
 		// The setting is its own, as these figures serve caps alone: the machine may be starting.
 		p.subjects = []subject{{owner: device, setting: market.Setting{Algorithm: cmp.Or(d.Algorithm, "unknown") + " as found"}}}
 	case d.Use.Kind == workload.Parked:

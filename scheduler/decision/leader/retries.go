@@ -47,7 +47,7 @@ func (r *retries) observe(lists readingLists, devices []*state.Device, now workl
 		if t != nil && !parked { // Figures may also expire, and that try ends the rest too.
 			t.rests, t.away = 0, 0
 		}
-		if len(d.Readings) == 0 || d.Intent() == state.IntentAsFound {
+		if len(d.Readings) == 0 || d.Intent() == state.IntentAsFound || d.Watched() {
 			continue
 		}
 		if t == nil && parked {

@@ -15,7 +15,7 @@ import (
 // MinerGrace is how long a miner may take to stop: it has nothing to save.
 const MinerGrace = 10 * time.Second
 
-// PlanLife is how long a node may obey a plan unheard.
+// PlanLife is how long a node may obey a plan unheard, unless it gets a WeekLife.
 const PlanLife = 24 * time.Hour
 
 // BanHorizon is how far ahead of the market clock a plan names bans, so that a
@@ -38,8 +38,12 @@ func For(v *state.View, ahead *Outlook, cluster string, id workload.NodeID, wall
 		}
 	}
 	p.Ending = endingAttempts(v, node)
-	p.Bans = ahead.on(v).bansOn(node.Site, p.Assignments)
-	p.Caps = ahead.on(v).caps(node, p.Assignments)
+	limits := ahead.on(v).of(node)
+	p.Bans = limits.bansOn(node.Site, p.Assignments)
+	p.Caps = limits.caps(node, p.Assignments)
+	if limits.horizon == weekHorizon {
+		extendToWeek(&p)
+	}
 	room := ahead.RoomOf(v, id)
 	p.Curfews, p.Guest = room.curfews, room.guest
 	if slices.ContainsFunc(p.Assignments, func(a workload.Assignment) bool { return a.Mine != nil || a.AsFound }) {
@@ -87,6 +91,10 @@ func savedElsewhere(v *state.View, job workload.JobID) (workload.AttemptID, bool
 
 func assignment(v *state.View, d state.Device) workload.Assignment {
 	a := workload.Assignment{Device: d.ID, Epoch: d.Epoch, Use: d.Assigned, StopGrace: MinerGrace, Released: d.Released}
+	if a.Control = controlOf(v, &d); a.Control == workload.ControlWatch {
+		a.Use, a.Counted = workload.Use{Kind: workload.Parked}, true
+		return a
+	}
 	switch d.Assigned.Kind {
 	case workload.Parked:
 		a.AsFound = d.Decided() && v.Rate(v.Policy, &d).Unmanaged()
@@ -106,6 +114,7 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 			a.Use = workload.Use{Kind: workload.Parked}
 		} else {
 			a.Mine.Spares = spares(v, &d, *a.Mine)
+			a.Mine.Restraint = restraint(v, &d, a)
 		}
 		if p := v.Policy.Profile(d.Model); p != nil {
 			a.Hottest = p.Hottest

@@ -246,7 +246,7 @@ func TestBansAhead(t *testing.T) {
 			}
 			o := newOrdering(t, more)
 			var got []string
-			for _, w := range bansAhead(o.s.Policy, "north", at(tt.from), config.ActivityMine) {
+			for _, w := range bansAhead(o.s.Policy, "north", at(tt.from), at(tt.from)+BanHorizon, config.ActivityMine) {
 				if w.Name != "b" {
 					t.Errorf("named %q", w.Name)
 				}

@@ -17,6 +17,9 @@ type Outlook struct {
 	Edition state.Edition    // of the policy
 	At      workload.Instant // market clock
 
+	horizon workload.Instant // Bans and caps reach this far.
+	week    *Outlook         // It has the longer horizon, once a node has needed it.
+
 	bans  map[workload.SiteName][]workload.Window
 	zones map[zone][]share
 	rooms map[zone]*zoneRoom
@@ -64,14 +67,14 @@ func NewOutlook(v *state.View, from workload.Instant) *Outlook {
 	}
 	return &Outlook{Edition: v.Edition(), At: from, bans: map[workload.SiteName][]workload.Window{}, zones: map[zone][]share{},
 		rooms: map[zone]*zoneRoom{}, ramps: map[workload.SiteName]Ramps{}, slots: map[workload.SiteName]slots{},
-		curtailed: curtailed, meters: meterOrders(v.Policy)}
+		horizon: BanHorizon, curtailed: curtailed, meters: meterOrders(v.Policy)}
 }
 
 // Bans lists the windows in which a site must not mine.
 func (o outlookView) Bans(site workload.SiteName) []workload.Window {
 	w, known := o.bans[site]
 	if !known {
-		w = bansAhead(o.view.Effective().Set, site, o.At, config.ActivityMine, config.ActivityPool)
+		w = bansAhead(o.view.Effective().Set, site, o.At, o.At+o.horizon, config.ActivityMine, config.ActivityPool)
 		o.bans[site] = w
 	}
 	return w
@@ -82,7 +85,7 @@ func (o outlookView) Bans(site workload.SiteName) []workload.Window {
 func (o outlookView) bansOn(site workload.SiteName, as []workload.Assignment) []workload.Window {
 	solo := false
 	for _, a := range as {
-		if a.AsFound { // It mines for a pool of its own.
+		if a.AsFound || a.Control == workload.ControlPower { // It mines for a pool of its own.
 			return o.Bans(site)
 		}
 	}
@@ -94,7 +97,7 @@ func (o outlookView) bansOn(site workload.SiteName, as []workload.Assignment) []
 		}
 	}
 	if solo {
-		return bansAhead(o.view.Policy, site, o.At, config.ActivityMine)
+		return bansAhead(o.view.Policy, site, o.At, o.At+o.horizon, config.ActivityMine)
 	}
 	return o.Bans(site)
 }
@@ -117,7 +120,7 @@ func (o outlookView) caps(node state.Node, as []workload.Assignment) []workload.
 		}
 	}
 	var out []workload.Cap
-	for _, s := range o.SharesOf(o.view, node.ID) {
+	for _, s := range o.sharesOf(node) {
 		watts := train
 		if s.part > 0 { // Otherwise a replica may have a curfew, and no miner may take its place.
 			watts += replicas + mine.Share(s.part, workload.Down)
@@ -144,8 +147,8 @@ func (o outlookView) rackOf(node state.Node) (rack zone, whole bool) {
 	return rack, o.curtailed[rack]
 }
 
-// maxCaps bounds the windows of one zone in a plan.
-const maxCaps = 64
+// maxWindows bounds the bans of a plan, and its caps for one zone.
+const maxWindows = 64
 
 // shares lists the windows in which a zone's cap is below what it draws now.
 func (o outlookView) shares(z zone) []share {
@@ -153,7 +156,7 @@ func (o outlookView) shares(z zone) []share {
 	if known {
 		return out
 	}
-	until := o.At + BanHorizon
+	until := o.At + o.horizon
 	edges := o.view.Policy.CapEdges(z.site, o.At, until)
 	lines := o.peakLines(z)
 	metered := len(o.meters[z]) > 0
@@ -166,7 +169,7 @@ func (o outlookView) shares(z zone) []share {
 		for _, edge := range withEdgesOf(lines, append(edges, until)) {
 			limit, by := o.limitAlone(z, from)
 			limit, by = lowestLine(lines, from, limit, by)
-			if limit >= 0 && fixed+mining > limit && mining > 0 && len(out) < maxCaps {
+			if limit >= 0 && fixed+mining > limit && mining > 0 && len(out) < maxWindows {
 				part := workload.PPM(workload.MulDiv(max(limit-fixed-idle, 0), int64(workload.One), mining, workload.Down))
 				if n := len(out); n > 0 && out[n-1].Until == from && out[n-1].part == part {
 					out[n-1].Until = edge
@@ -228,7 +231,7 @@ func (o outlookView) draw(z zone) (fixed, mining, idle int64) {
 }
 
 // bansAhead lists the windows in which one of some activities is forbidden at a site.
-func bansAhead(set *config.Set, name workload.SiteName, from workload.Instant, activities ...config.Activity) []workload.Window {
+func bansAhead(set *config.Set, name workload.SiteName, from, until workload.Instant, activities ...config.Activity) []workload.Window {
 	site := set.Site(name)
 	if site == nil {
 		return nil
@@ -240,10 +243,10 @@ func bansAhead(set *config.Set, name workload.SiteName, from workload.Instant, a
 			continue
 		}
 		zone := site.Location()
-		for at := from; at < from+BanHorizon && len(out) < 64; {
+		for at := from; at < until && len(out) < maxWindows; {
 			edge, more := c.NextEdge(at, zone)
-			if !more || edge > from+BanHorizon {
-				edge = from + BanHorizon
+			if !more || edge > until {
+				edge = until
 			}
 			if c.ActiveAt(at, zone) {
 				out = append(out, workload.Window{From: at, Until: edge, Name: d.Name})

@@ -23,13 +23,26 @@ func (o outlookView) peakLines(z zone) (lines []peakLine) {
 		return nil
 	}
 	name := config.Key{Kind: config.KindTariff, Name: site.Tariff}.String()
-	for _, d := range (tariff.Source{View: o.view, Policy: policy}).Contract(z.site, o.At).DemandsAt(o.At) {
-		if d.Counts(o.At) { // The present orders have weighed this charge.
-			continue
-		}
-		for _, span := range d.Spans(workload.Window{From: o.At, Until: o.At + BanHorizon}) {
+	add := func(d tariff.Demand, within workload.Window) {
+		for _, span := range d.Spans(within) {
 			span.Name = name
 			lines = append(lines, peakLine{Window: span, watts: d.Free()})
+		}
+	}
+	source, ahead := tariff.Source{View: o.view, Policy: policy}, workload.Window{From: o.At, Until: o.At + o.horizon}
+	present := source.Contract(z.site, o.At).DemandsAt(o.At)
+	for _, d := range present {
+		if !d.Counts(o.At) { // Otherwise the present orders have weighed this charge.
+			add(d, ahead)
+		}
+	}
+	if o.horizon != weekHorizon {
+		return lines
+	}
+	for _, d := range source.Contract(z.site, ahead.Until).DemandsAt(ahead.Until) { // A new season may bring another charge.
+		same := func(p tariff.Demand) bool { return p.Item.Key == d.Item.Key && p.Item.Index == d.Item.Index }
+		if !slices.ContainsFunc(present, same) {
+			add(d, ahead.Clip(d.Window))
 		}
 	}
 	return lines

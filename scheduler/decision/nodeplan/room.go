@@ -212,7 +212,7 @@ func (o outlookView) rises(z zone) zoneRises {
 
 // withWindow appends a window. It joins one that follows at once, and the last that a plan has room for.
 func withWindow(list []workload.Window, w workload.Window) []workload.Window {
-	if n := len(list); n > 0 && (list[n-1].Until == w.From || n == maxCaps) {
+	if n := len(list); n > 0 && (list[n-1].Until == w.From || n == maxWindows) {
 		list[n-1].Until = w.Until
 		return list
 	}

@@ -98,5 +98,5 @@ func TestOnlyAReplicaThatDoesNotFitHasACurfew(t *testing.T) {
 func TestWindowsAreJoinedIfTheyTouchOrAreTooMany(t *testing.T) {
 	next := workload.Window{From: 2, Until: 3}
 	expect.Equal(t, "touching", withWindow([]workload.Window{{From: 1, Until: 2}}, next), []workload.Window{{From: 1, Until: 3}})
-	expect.Equal(t, "too many", withWindow(make([]workload.Window, maxCaps), next)[maxCaps-1:], []workload.Window{{Until: 3}})
+	expect.Equal(t, "too many", withWindow(make([]workload.Window, maxWindows), next)[maxWindows-1:], []workload.Window{{Until: 3}})
 }

@@ -12,9 +12,14 @@ import (
 type Shares []share
 
 // SharesOf returns the shares of a node's site, hall and rack.
-func (o *Outlook) SharesOf(v *state.View, id workload.NodeID) (shares Shares) {
-	for _, z := range o.on(v).zonesOf(v.Nodes.At(id)) {
-		shares = append(shares, o.on(v).shares(z)...)
+func (o *Outlook) SharesOf(v *state.View, id workload.NodeID) Shares {
+	node := v.Nodes.At(id)
+	return o.on(v).of(node).sharesOf(node)
+}
+
+func (o outlookView) sharesOf(node state.Node) (shares Shares) {
+	for _, z := range o.zonesOf(node) {
+		shares = append(shares, o.shares(z)...)
 	}
 	return shares
 }

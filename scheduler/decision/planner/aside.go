@@ -25,7 +25,9 @@ type excluded struct {
 	mates  map[workload.DeviceID]bool
 	frozen map[workload.DeviceID]bool // by a person, see freeze.go
 	// asFound are the fixed ASICs that work on as Sluice found them.
-	asFound   map[workload.DeviceID]bool
+	asFound map[workload.DeviceID]bool
+	// watched are the forced ASICs that get no order, with their intents; see watched.go.
+	watched   map[workload.DeviceID]state.Intent
 	positions []int                          // positions lists the forced and the fixed devices by their place in the roster, ascending.
 	budgets   map[workload.TenantName]Budget // The first replica of a tenant with a budget fills it in.
 	// ends are running jobs that stop: a time limit is over, or a device of theirs
@@ -37,6 +39,7 @@ type excluded struct {
 // newExcluded looks at the stale devices one by one, then at gangs, then at the caps above all that it has set aside.
 func newExcluded(zs *zones, survey *survey, stale []int) *excluded {
 	as := &excluded{base: zs.base, sites: zs.sites, zones: zs, survey: survey, asFound: map[workload.DeviceID]bool{}}
+	as.watched = map[workload.DeviceID]state.Intent{}
 	as.setAside(stale)
 	as.setAsideGangs()
 	if as.yieldToCaps() { // Some gangs end after all.
@@ -62,6 +65,10 @@ func (as *excluded) setAside(stale []int) {
 		menus.last = as.survey.findings[at].menu
 		if d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline {
 			as.fixed[id] = as.whyUnreachable(d)
+			continue
+		}
+		if d.Kind == workload.ASIC && menus.ratingOf(&d).Control() == workload.ControlWatch {
+			as.forced[id], as.watched[id] = as.judgeWatched(&d)
 			continue
 		}
 		if d.Health == workload.InQuarantine { // what runs there is moved, and nothing follows it

@@ -21,7 +21,7 @@ type stoppable struct {
 // yieldToCaps forces the fixed devices to rest if stopping all others cannot keep a cap. Miners go
 // before jobs, and the lowest revenue per watt goes first. It reports whether it stopped any.
 func (as *excluded) yieldToCaps() (stopped bool) {
-	if !slices.ContainsFunc(slices.Collect(maps.Keys(as.fixed)), as.canYield) {
+	if len(as.watched) == 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(as.fixed)), as.canYield) {
 		return false
 	}
 	sums := make([]power.Draw, len(as.zones.list)) // The inventory rests in these sums.
@@ -55,6 +55,9 @@ func (as *excluded) yieldToCaps() (stopped bool) {
 			}
 			order[i].devices, stopped = nil, true
 		}
+	}
+	for id, why := range as.watchedOverCaps(sums) { // The order does not matter for a map.
+		as.forced[id], as.watched[id] = why, state.IntentUnwanted
 	}
 	return stopped
 }

@@ -95,7 +95,10 @@ func (s *sites) whyUnprofitable(d state.Device) (workload.Reason, bool) {
 func (s *sites) bookedMoney(d state.Device) market.Money {
 	watts, _ := s.rate(d).Booked()
 	money := market.Money{Watts: max(watts, power.Disobedient(&d, s.rate(d), s.Now)), PerHour: market.PerHour{Gross: d.Work.Rate}}
-	if d.Assigned.Kind == workload.Mining {
+	if d.Watched() {
+		money.Watts = watts
+	}
+	if d.Assigned.Kind == workload.Mining || d.Use.Kind == workload.Mining {
 		money.Gross, money.Levy = s.miningRevenue(d), s.byName[d.Site].levy
 	}
 	money.Energy = market.EnergyRate(money.Watts, s.byName[d.Site].micro+money.Levy)

@@ -22,7 +22,7 @@ func FrozenPlan(v *state.View, written *config.Set, now, wall workload.Instant) 
 	as.addForced(&p)
 	for _, id := range as.ids {
 		why, forced := as.forced[id]
-		if d := v.Devices.At(id); forced && b.rate(d).Unmanaged() { // It is parked already, so it needs no move.
+		if d := v.Devices.At(id); forced && (b.rate(d).Unmanaged() || as.changesWatch(&d)) { // It is parked already, so it needs no move.
 			p.Reasons = append(p.Reasons, as.noteOn(&d, why))
 		}
 	}

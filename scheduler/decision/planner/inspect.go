@@ -41,6 +41,7 @@ func (b *Board) EnergyPrice(site workload.SiteName) (micro int64, known bool) {
 
 // ExcludedUse returns the use of a device outside the decision, with the reason for which it is left out.
 func (b *Board) ExcludedUse(d state.Device) DeviceUse {
+	d = *b.View.AsSeen(&d)
 	use := DeviceUse{Use: d.Assigned, Money: b.sites.bookedMoney(d), Reason: d.Reason}
 	if why, forced := b.excluded.forced[d.ID]; forced {
 		use.Reason = why

@@ -64,6 +64,10 @@ func (as *excluded) intent(d *state.Device) state.Intent {
 	unreachable := d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline
 	rests := forced || d.Assigned.Kind == workload.Parked
 	switch {
+	case as.watched[d.ID] != "":
+		return as.watched[d.ID]
+	case unreachable && d.Watched():
+		return d.Intended
 	case !forced && as.asFound[d.ID], unreachable && d.Intended == state.IntentAsFound:
 		return state.IntentAsFound
 	case unreachable:

@@ -66,8 +66,9 @@ func (b *base) isVolatile(d *state.Device) bool {
 	_, closed := b.closed[d.Node]
 	fails := d.Failed != nil || d.NotBefore != 0 || len(d.Avoids) > 0
 	disobeys := d.Defies.Cause != "" || d.Unstopped()
-	found := d.AwaitsTakeover() // See whyAsFound.
-	return found || closed || fails || disobeys || d.Foreign != "" || d.Leaving != 0
+	found := d.AwaitsTakeover()           // See whyAsFound.
+	lowered := d.KeepsPools(b.Policy.Set) // Its control depends on its node's agent.
+	return found || lowered || closed || fails || disobeys || d.Foreign != "" || d.Leaving != 0
 }
 
 // staleDevices lists the positions of the devices that a round must examine, ascending.

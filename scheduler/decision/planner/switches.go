@@ -56,7 +56,7 @@ func (e *energy) takesOver(c *class) bool {
 			return false
 		}
 		intent := e.inventory.states[i].Intent()
-		return intent == state.IntentUndecided || intent == state.IntentAsFound
+		return intent == state.IntentUndecided || intent == state.IntentAsFound || intent == state.IntentWatched
 	})
 }
 

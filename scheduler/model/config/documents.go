@@ -18,7 +18,7 @@ type Amount struct {
 type Cluster struct {
 	Currency    string        `json:"currency,omitempty" doc:"currency,currency,=USD,the currency of the books: all amounts in the policy use it; it is fixed once money is booked"`
 	MaxGrace    time.Duration `json:"max_grace,omitempty" doc:"maxGrace,span,=10m,the longest time that a stopping job gets to save"`
-	MiningLease time.Duration `json:"mining_lease,omitempty" doc:"miningLease,span,=24h,how long nodes keep mining without contact to a server"`
+	MiningLease time.Duration `json:"mining_lease,omitempty" doc:"miningLease,span,24h and for most ASICs 8d,how long nodes keep mining without contact to a server"`
 	// MinDwell and Horizon go by the market clock.
 	MinDwell  time.Duration  `json:"min_dwell,omitempty" doc:"minDwell,span,=10m,how long a device keeps its use before a better price may change it; new jobs need not wait"`
 	Horizon   time.Duration  `json:"horizon,omitempty" doc:"horizon,span,=1h,a change of use has to earn back its cost within this time"`
@@ -65,6 +65,10 @@ type Site struct {
 	SharedPaths []string     `json:"shared_paths,omitempty" doc:"sharedPaths,path,none,directories that every node here sees: a job that saves there can resume on any node"`
 
 	RebootASICs bool `json:"reboot_asics,omitempty" since:"14" doc:"rebootAsics,bool,=false,let nodes reboot an ASIC that is hung or lacks a board"`
+
+	Control     workload.Control `json:"control,omitempty" since:"15" doc:"control,enum:watch|power|full,full,what Sluice may do to the ASICs on the network: nothing; sleep, wake and throttle them; or also set their pools"`
+	ControlOf   []ControlRule    `json:"control_of,omitempty" since:"15" doc:"controlOf,,none,halls, racks and machines with another level of control; the narrowest entry counts"`
+	WorkerNames string           `json:"worker_names,omitempty" since:"15" doc:"workerNames,enum:keep|set,keep in a new cluster and set in an upgraded one,with keep, an ASIC that already mines for the ordered account keeps its worker name, and its takeover needs no restart"`
 }
 
 // SitePower is the site's tree of power zones: site, halls, racks.

@@ -18,10 +18,15 @@ type Rig struct {
 	PricesURL  string      `doc:"pricesUrl,url,the source's own,the address of a mirror of that source, and of NiceHash for coins such as NH-KAWPOW"`
 	USDRate    string      `doc:"usdRate,number,none,the price of one US dollar in the cluster's currency, for a source that does not quote in it"`
 	Reboot     bool        `doc:"rebootAsics,bool,=false,let the node reboot an ASIC that is hung or lacks a board"`
-	GPUs       []RigGPU    `doc:"gpus,,none,the GPU models; each measures its own hashrates and takes jobs"`
-	ASICs      []RigASIC   `doc:"asics,,none,the ASIC models whose firmware reports no draw; other ASICs need no entry"`
-	Miners     []RigMiner  `doc:"miners,,required,the installed miners of the catalogue (sluice example policy/miners, miners/more)"`
-	Pools      []RigPool   `doc:"pools,,required,the pools; a coin may have several, and miners switch to the next if one fails"`
+
+	Control     workload.Control `doc:"control,enum:watch|power|full,full,what Sluice may do to the ASICs, as in Site"`
+	ControlOf   []ControlRule    `doc:"controlOf,,none,halls, racks and machines with another level of control, as in Site"`
+	WorkerNames string           `doc:"workerNames,enum:keep|set,as in Site,whether ASICs keep their worker names"`
+
+	GPUs   []RigGPU   `doc:"gpus,,none,the GPU models; each measures its own hashrates and takes jobs"`
+	ASICs  []RigASIC  `doc:"asics,,none,the ASIC models whose firmware reports no draw; other ASICs need no entry"`
+	Miners []RigMiner `doc:"miners,,required,the installed miners of the catalogue (sluice example policy/miners, miners/more)"`
+	Pools  []RigPool  `doc:"pools,,required,the pools; a coin may have several, and miners switch to the next if one fails"`
 }
 
 // RigGPU holds the figures of a GPU model that mining trials do not measure.

@@ -63,7 +63,13 @@ func (x *expansion) refuse(path, format string, args ...any) *Error {
 
 func (x *expansion) site() {
 	power := SitePower{Cap: x.rig.Cap, Cooling: &Cooling{PUE: workload.One}}
-	x.add(Document{Kind: KindSite, Name: x.name, Site: &Site{Zone: x.rig.Zone, Power: power, Tariff: x.name, RebootASICs: x.rig.Reboot}}, "name")
+	site := &Site{Zone: x.rig.Zone, Power: power, Tariff: x.name, RebootASICs: x.rig.Reboot,
+		Control: x.rig.Control, ControlOf: x.rig.ControlOf, WorkerNames: x.rig.WorkerNames}
+	origins := []string{"control", "control"}
+	for i := range site.ControlOf {
+		origins = append(origins, controlPath(i), controlPath(i))
+	}
+	x.add(Document{Kind: KindSite, Name: x.name, Site: site}, "name", origins...)
 	price := x.rig.PowerPrice
 	x.add(Document{Kind: KindTariff, Name: x.name, Tariff: &Tariff{Currency: price.Currency, Bands: []Band{{Price: price}}}}, "powerPrice")
 }

@@ -230,6 +230,12 @@ func (s *Set) Cluster() Cluster {
 	return c
 }
 
+// NamesMiningLease reports whether the policy gives its own mining lease.
+func (s *Set) NamesMiningLease() bool {
+	c := s.findWritten(Key{KindCluster, ClusterName}).Cluster
+	return c != nil && c.MiningLease != 0
+}
+
 // Issue is one fault of a document that may be well formed by itself.
 type Issue struct {
 	Document Key    `json:"document"`

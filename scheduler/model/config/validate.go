@@ -86,6 +86,7 @@ func (v *validator) document(d Document) {
 		v.money("cashFloor", d.Cluster.CashFloor)
 	case d.Site != nil:
 		v.refers("tariff", KindTariff, d.Site.Tariff)
+		v.control(d.Site)
 	case d.Tariff != nil:
 		v.tariff(d.Tariff)
 	case d.Calendar != nil:

@@ -38,6 +38,11 @@ func (c *checker) site(d config.Document) *Finding {
 	if f := c.scope(d, Unused, &config.Scope{Site: site}); f != nil {
 		return f
 	}
+	for i, rule := range d.Site.ControlOf {
+		if cause := c.fleet.lacks(&config.Scope{Site: site, Hall: rule.Hall, Rack: rule.Rack}); cause != "" {
+			return partial(d, Ineffective, "controlOf[%d] has no effect: %s", i, cause)
+		}
+	}
 	var capped []config.Scope
 	for _, hall := range d.Site.Power.Halls {
 		if hall.Cap > 0 {

@@ -75,6 +75,11 @@ func PoolsOf(set *config.Set, d workload.Device, site workload.SiteName, seat wo
 	return pools
 }
 
+// Only leaves a device one pool, or none for "". It is for a machine whose pools Sluice may not change.
+func (p Pools) Only(pool workload.PoolName) Pools {
+	return Pools{names: string(pool), owned: true, badMiners: p.badMiners}
+}
+
 // narrowness orders scopes: a tenant, then a device, a node, a rack, a hall, a site, a model.
 func narrowness(s *config.Scope) (rank int) {
 	if s == nil {

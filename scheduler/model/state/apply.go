@@ -326,6 +326,9 @@ func (s *State) put(d Device) {
 	} else if old.Work.Rate != d.Work.Rate && s.Has(FeatureRecharges) {
 		d.Recharged = s.At
 	}
+	if old.Watched() && !d.Watched() {
+		d.Hashing = nil
+	}
 	s.carryMeasurements(old, &d)
 	s.notePowerLimit(&d.Device, old.Model != d.Model)
 	s.trackGaps(&d)
@@ -342,6 +345,7 @@ func (s *State) account(d *Device) {
 	if s.memo.unbooked {
 		return
 	}
+	d = s.AsSeen(d)
 	if d.unseen() {
 		s.accountUnseen(*d)
 		return
@@ -377,7 +381,7 @@ func (s *State) order(d Device, use workload.Use, work Work, why workload.Reason
 // move is order with an intent.
 func (s *State) move(d Device, m Move, plan uint64) {
 	use := m.Use
-	d.SkipsDwell = use.Kind == workload.Mining && d.AwaitsTakeover() && s.Has(FeatureRetries)
+	d.SkipsDwell = use.Kind == workload.Mining && (d.AwaitsTakeover() || d.Watched()) && s.Has(FeatureRetries)
 	s.supersede(&d)
 	switch {
 	case use.Kind != workload.Parked || d.Assigned.Kind == workload.Training:

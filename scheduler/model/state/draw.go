@@ -29,6 +29,8 @@ type Hashing struct {
 	Unpaid bool `json:"unpaid,omitempty"`
 	// Spare names the pool for which the device works instead of the ordered one.
 	Spare workload.PoolName `json:"spare,omitempty" since:"14"`
+	// Own names the pool that prices the work of a machine which keeps its pools.
+	Own workload.PoolName `json:"own,omitempty" since:"15"`
 	// Lost says that the device no longer reports a rate, so that nobody sees what it does.
 	Lost bool `json:"lost,omitempty"`
 }
@@ -48,6 +50,9 @@ func (s *State) applyDrew(c DevicesDrew) Result {
 		negative := m.Watts < 0 || m.NodeWatts < 0 || (m.Hashing != nil && m.Hashing.Hashrate < 0)
 		if there && d.Since == m.Since && !negative {
 			d.Draw, d.Hashing, d.NodeWatts = m.Watts, m.Hashing, m.NodeWatts
+			if m.Hashing != nil && m.Hashing.Hashrate > 0 {
+				d.OwnPool = m.Hashing.Own
+			}
 			s.put(d)
 			if d.Use.Kind == workload.Training && s.Has(FeaturePeakDraw) {
 				jobs[d.Use.Job] = true

@@ -9,6 +9,8 @@ const (
 	IntentPlain     Intent = "plain"     // The device does what its use says.
 	IntentUndecided Intent = "undecided" // No round has decided since the device came or returned, so it is left alone.
 	IntentAsFound   Intent = "as-found"  // The parked ASIC works for its own pools.
+	IntentWatched   Intent = "watched"   // The ASIC gets no order.
+	IntentUnwanted  Intent = "unwanted"  // The ASIC gets no order, although a ban, a cap or a person wants it to rest.
 	IntentTrial     Intent = "trial"     // The device mines so that Sluice learns its figures.
 	IntentClosed    Intent = "closed"    // The GPU rests, and a guest must not use it either.
 )

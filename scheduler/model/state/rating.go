@@ -14,11 +14,12 @@ import (
 type Rating struct {
 	market.Rating
 	device *Device
+	state  *State
 }
 
 // Rate rates a device under a policy, which is usually the state's own.
 func (s *State) Rate(policy *config.Set, d *Device) Rating {
-	return ratingOf(d, s.rateModel(policy, d))
+	return s.ratingOf(d, s.rateModel(policy, d))
 }
 
 // rateModel returns the part of a rating that the devices of one model and hall share.
@@ -38,9 +39,9 @@ func (s *State) rateModel(policy *config.Set, d *Device) market.Rating {
 	}
 }
 
-func ratingOf(d *Device, model market.Rating) Rating {
+func (s *State) ratingOf(d *Device, model market.Rating) Rating {
 	model.Device, model.Own, model.Shares = &d.Device, d.Readings, d.Measured
-	return Rating{Rating: model, device: d}
+	return Rating{Rating: model, device: d, state: s}
 }
 
 // A Rater rates a whole fleet, and searches the policy only once for all like devices. It serves
@@ -73,7 +74,7 @@ func (r *Rater) Rate(d *Device) Rating {
 		}
 		r.lastKey, r.last = key, r.known[key]
 	}
-	return ratingOf(d, *r.last)
+	return r.view.ratingOf(d, *r.last)
 }
 
 // AllChoices lists the ways in which the device can mine, with those that fail on it for now.
@@ -152,7 +153,7 @@ func (r Rating) Ordered() int64 {
 // Disobedient returns what the device draws against orders, or may draw. It is 0 if the device
 // is known to obey.
 func (r Rating) Disobedient() int64 {
-	if r.device.Unstopped() {
+	if r.device.Unstopped() || r.worksWatched() {
 		return max(r.Working(), r.Defied())
 	}
 	return r.Defied()
@@ -242,6 +243,8 @@ func (r Rating) Booked() (draw int64, estimated bool) {
 func (r Rating) Hash() (hash int64, estimated bool) {
 	d := r.device
 	switch h := d.Hashing; {
+	case d.Watched():
+		return d.Work.Hash, true // See AsSeen.
 	case d.Assigned.Kind != workload.Mining:
 		return 0, false
 	case h == nil:

@@ -9,6 +9,14 @@ import (
 
 // Pools returns the pools that the device mines for under a policy.
 func (d Device) Pools(set *config.Set) market.Pools {
+	if d.KeepsPools(set) {
+		return d.offeredPools(set).Only(d.PricingPool(set, ""))
+	}
+	return d.offeredPools(set)
+}
+
+// offeredPools returns the pools that the device would get under full control.
+func (d *Device) offeredPools(set *config.Set) market.Pools {
 	seat := d.Seat
 	seat.Hall, seat.Rack = d.Hall, d.Rack
 	return market.PoolsOf(set, d.Device, d.Site, seat, d.Avoids...)

@@ -14,6 +14,9 @@ const maxSpares = 2
 // SparePools lists the pools that would replace the ordered one, the first choice first. Present failures do not
 // change the list, because a change of its slots restarts an ASIC.
 func (d Device) SparePools(set *config.Set) []workload.PoolName {
+	if d.KeepsPools(set) {
+		return nil
+	}
 	var spares []workload.PoolName
 	d.Avoids = []market.Avoid{{Pool: d.Work.Pool}}
 	for len(spares) < maxSpares {

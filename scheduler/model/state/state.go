@@ -208,6 +208,8 @@ type Device struct {
 	Readings market.Readings `json:"readings,omitempty"`
 	// SkipsDwell says that its order is a takeover, which no price has caused, or that its figures were dropped since.
 	SkipsDwell bool `json:"skips_dwell,omitempty"`
+	// OwnPool is the last Hashing.Own. It outlasts a sleep.
+	OwnPool workload.PoolName `json:"own_pool,omitempty"`
 	// Released is the log index of the last word that it was looked after.
 	Released uint64 `json:"released,omitempty"`
 	// Failed is the newest of the failures that Failures counts.

@@ -68,6 +68,9 @@ func (s *State) applyWork(c WorkReported) Result {
 func (s *State) recoverSpan(d Device, gap Gap, span workload.WorkSpan, speed int64) []ledger.Recovered {
 	from, to := max(span.From, gap.From), min(span.To, gap.To)
 	i := slices.IndexFunc(gap.Grants, func(g Grant) bool { return g.Epoch == span.Epoch })
+	if i < 0 && span.Hashrate > 0 && s.Rate(s.Policy, &d).Control() == workload.ControlWatch {
+		return s.Book.Recover(d.ID, from, to, s.watchedActivity(d, gap, span))
+	}
 	if i < 0 {
 		return s.Book.Recover(d.ID, from, to, s.unpaidActivity(d, gap, span))
 	}
@@ -88,6 +91,14 @@ func (s *State) recoverSpan(d Device, gap Gap, span workload.WorkSpan, speed int
 	paidUntil := min(to, gap.From+workload.Instant(min(lease, lastInstant)))
 	entries := s.Book.Recover(d.ID, from, paidUntil, paid)
 	return append(entries, s.Book.Recover(d.ID, max(from, paidUntil), to, s.unpaidActivity(d, gap, span))...)
+}
+
+// watchedActivity returns the activity of a span in which a watched machine hashed.
+func (s *State) watchedActivity(d Device, gap Gap, span workload.WorkSpan) ledger.Doing {
+	use, work := s.ownWork(&d, Hashing{Hashrate: span.Hashrate})
+	do := s.reportedActivity(d, gap, span, Grant{Use: use, Work: work, Reason: workload.Why(workload.CodeWatched)})
+	do.Coin, do.Hash = work.Coin, work.Hash
+	return do
 }
 
 // unpaidActivity returns the activity of a span of rest, or of work that no grant covers.

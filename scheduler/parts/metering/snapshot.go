@@ -113,9 +113,11 @@ func (snap *Snapshot) Mismatch(d *state.Device, s workload.Sample) string {
 		return "" // Nobody observes the device.
 	case d.Defies.Cause == workload.NoAnswer:
 		return "does not answer, may hash on"
-	case d.Use.Kind == workload.Mining:
+	case d.Intended == state.IntentWatched, d.Code == workload.FaultAsleep:
+		return "" // Sluice expects nothing of it.
+	case d.Use.Kind == workload.Mining && !d.Watched():
 		switch {
-		case works && snap.isForeignPool(s.Pool):
+		case works && snap.isForeignPool(s.Pool) && !d.KeepsPools(snap.View.Policy):
 			return "hashes for another pool"
 		case d.Kind == workload.ASIC && !d.Sim && s.Hashrate == 0 && snap.Verdict(d, s).Faulty():
 			return "does not hash"

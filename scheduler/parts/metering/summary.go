@@ -150,6 +150,7 @@ func (snap *Snapshot) sumNode(devices []*state.Device) nodeSummary {
 	groups := map[GroupKey]*Group{}
 	var g *Group
 	for _, d := range devices {
+		d = snap.View.AsSeen(d)
 		s := snap.Sample(d)
 		algorithm, hashrate := snap.Hashrate(d, &s)
 		key := GroupKey{Place{d.Site, d.Hall, d.Rack}, d.Node, d.Model, d.Kind, d.Sim, d.Use.Kind, d.Use.Option, d.Defies.Cause, algorithm}
@@ -177,7 +178,7 @@ func (snap *Snapshot) addDevice(g *Group, d *state.Device, s *workload.Sample) {
 	g.FirstID = min(g.FirstID, d.ID)
 	g.Watts += draw.watts
 	g.Ordered += rating.Ordered() + rating.NodeOrdered()
-	if d.Use.Kind == workload.Mining {
+	if d.Use.Kind == workload.Mining && !d.Watched() {
 		g.Sheddable += max(draw.watts-rating.Rest()-rating.NodeIdle(), 0)
 	}
 	g.EstimatedWatts += draw.estimatedWatts

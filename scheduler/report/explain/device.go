@@ -82,7 +82,7 @@ func excludedUse(b *planner.Board, d state.Device, rating state.Rating, microPer
 	now := Alternative{DeviceUse: b.ExcludedUse(d), Now: true, Origin: rating.Origin(d.Assigned)}
 	_, estimated := rating.Booked()
 	now.WattsMeasured = !estimated && !d.Sim
-	if rating.Unmanaged() {
+	if rating.Unmanaged() || d.Watched() {
 		now.Origin = rating.Origin(workload.Use{Kind: workload.Mining})
 	}
 	if d.Hashing != nil {

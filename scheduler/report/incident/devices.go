@@ -118,6 +118,8 @@ func (l *list) fault(d state.Device) fault {
 		f.kind, f.code, f.cause = Payout, "PAYOUT", d.Code
 		f.text = "Its miner may pay somebody else: " + strings.Join(strings.Fields(d.Note), " ")
 		f.next, f.step = "find the change to the wallet, pool or miner; if the change was right, sign it; if nothing changed, replace the miner", nextstep.ListChanges.On("")
+	case ChangedByOthers(d) && d.Defies.Cause == "":
+		return outsideChange(d, f)
 	case blamesPool(d) && d.Usable() && d.Defies.Cause == "" && d.Code != workload.FaultBoard:
 		return fault{}
 	case d.NeedsAttention(l.Wall):
@@ -245,6 +247,9 @@ func (l *list) checkDisobedience(d state.Device, lasts workload.Instant, f *faul
 	}
 	f.kind, f.code, f.cause = DoesNotObey, "DEFIES", string(cause)
 	f.text = "It is ordered to be " + d.Assigned.String() + " and " + seen
+	if d.Watched() {
+		f.text = "It should rest (" + string(d.Reason.Code) + ") and " + seen
+	}
 	if cause != "" && cause != workload.NoAnswer {
 		f.text += ": " + cause.Text()
 	}
@@ -336,7 +341,11 @@ func (l *list) findNodeFaults() {
 // standsStill reports whether a silent device is certainly idle: a job ends with its lease, and miners
 // continue only until the plan expires.
 func (l *list) standsStill(d state.Device) bool {
-	return d.Assigned.Kind == workload.Parked || l.Now-d.Since > l.marketSpan(nodeplan.PlanLife.Milliseconds())
+	life := nodeplan.PlanLife
+	if d.Driver == workload.DriverNetMiner {
+		life = nodeplan.WeekLife
+	}
+	return !d.Watched() && (d.Assigned.Kind == workload.Parked || l.Now-d.Since > l.marketSpan(life.Milliseconds()))
 }
 
 // Isolation is the entry among a node's drivers that describes how it isolates workloads. Weak

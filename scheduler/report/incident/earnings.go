@@ -41,6 +41,7 @@ func (w *worth) meanOf(model workload.ModelName) mean {
 	}
 	w.working = map[workload.ModelName]mean{}
 	for id, d := range w.View.Devices.Refs() { // The order does not matter for sums.
+		d = w.View.AsSeen(d)
 		works := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training
 		if works && !w.faulty[id] {
 			revenue, _ := w.Money(id)

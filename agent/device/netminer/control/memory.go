@@ -50,6 +50,7 @@ type savedPower struct {
 type savedPools struct {
 	Pools    []PoolSetting `json:"pools,omitempty"`
 	Released bool          `json:"released,omitempty"` // Released is set once their restoration has begun.
+	Kept     bool          `json:"kept,omitempty"`     // Kept is set while Sluice controls the miner and has written no pools.
 }
 
 func (m *Miner) factPath(fact string) string {

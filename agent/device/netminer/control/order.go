@@ -113,6 +113,9 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 	var writeErr error
 	ignored := false // The settings that were last read back differ from the written ones.
 	for write := !sameSettings(from, to); ; {
+		if order.awaitsStart && m.has(outsideFact) {
+			return out, nil // Another write would wake it.
+		}
 		if write {
 			out.Changed, tries = true, tries+1
 			writeErr = m.writeSettings(orderCtx, ctrl, current, to)
@@ -142,6 +145,9 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 			case ignored:
 				missing, current, write = cmp.Or(missing, "its settings differ from those that were written"), readBack, due
 			case missing == "":
+				if wakes(from, to) {
+					m.MarkAwake()
+				}
 				m.recordSuccess(order)
 				return out, nil
 			}
@@ -186,7 +192,7 @@ func (m *Miner) resolveUUID(ctx context.Context) error {
 // write, which have the miner's original power target if the order asks for that.
 func (m *Miner) backUpSettings(order Order, from, to Settings) (_ Settings, warning string) {
 	var pools savedPools
-	if len(order.Pools) > 0 && !order.restoresPools && (!m.Recall(poolsFact, &pools) || pools.Released) {
+	if len(order.Pools) > 0 && !order.restoresPools && (!m.Recall(poolsFact, &pools) || pools.Released || pools.Kept) {
 		m.Remember(poolsFact, savedPools{Pools: from.Pools})
 	}
 	var power savedPower
@@ -202,7 +208,7 @@ func (m *Miner) backUpSettings(order Order, from, to Settings) (_ Settings, warn
 	case order.Power == 0 && order.OwnPower && ours:
 		to.Power = &power.Own
 	}
-	if wakes := from.Asleep != nil && *from.Asleep && !*to.Asleep; wakes && m.Identity.Family == parse.Antminer {
+	if wakes(from, to) && m.Identity.Family == parse.Antminer {
 		if _, known := m.wakeMode(); !known {
 			warning = "it wakes in its normal mode: the mode before its sleep is not known here"
 		}
@@ -232,9 +238,11 @@ func (m *Miner) Release(ctx context.Context, asleep bool, watch Watch) (Outcome,
 	own.Released = true
 	m.Remember(poolsFact, own) // The release is recorded first, or a running Session would set Sluice's pools again.
 	m.Remember(SleptFact, nil)
-	// A miner without pools of its own must sleep, or it would keep mining for Sluice's pools.
-	out, err := m.Apply(ctx, Order{Asleep: new(asleep || len(own.Pools) == 0), Pools: own.Pools, OwnPower: true, restoresPools: true}, watch)
-	if len(own.Pools) == 0 {
+	for _, fact := range []string{workerFact, adoptedFact, steeringFact} {
+		m.forget(fact)
+	}
+	out, err := m.Apply(ctx, own.restoring(asleep), watch)
+	if own.lacking() {
 		out.Warning = "it had no pools of its own, and sleeps"
 	}
 	return out, err
@@ -263,6 +271,9 @@ func (m *Miner) AcquireSlot(ctx context.Context) (done func()) {
 // Send writes an order's settings without waiting for their effect, which the caller sees in its next
 // readings. Its errors are those of Apply.
 func (m *Miner) Send(ctx context.Context, order Order) error {
+	if order.requestsSleep() {
+		m.forget(awakeFact)
+	}
 	ctrl, err := m.controller()
 	if err != nil {
 		return err
@@ -309,6 +320,8 @@ func (m *Miner) writeSettings(ctx context.Context, ctrl controller, from, to Set
 func isAnswerLost(err error) bool {
 	return err != nil && workload.KindOf(err) == workload.Unavailable && !errors.Is(err, ErrAnother)
 }
+
+func wakes(from, to Settings) bool { return from.Asleep != nil && *from.Asleep && !*to.Asleep }
 
 // sameSettings reports whether nothing has to be written.
 func sameSettings(from, to Settings) bool {

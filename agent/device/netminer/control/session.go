@@ -19,8 +19,15 @@ import (
 // when its lease expires even if the agent is dead.
 type Session struct {
 	Miner *Miner
+	// Pools is empty if the miner keeps its own.
 	Pools []PoolSetting
-	Power int64 // Power is the target in watts. Zero leaves it unchanged.
+	// Mirrors is how many of Pools after the first are further addresses of the same pool.
+	Mirrors int
+	// Account is optional. A miner that is found working for it keeps its worker name.
+	Account string
+	// Yields is workload.Restraint.Yields.
+	Yields bool
+	Power  int64 // Power is the target in watts. Zero leaves it unchanged.
 	// API is the loopback address at which the session serves statistics to the agent. Token
 	// authenticates those requests.
 	API, Token string
@@ -33,6 +40,8 @@ type Session struct {
 	// session ends without an order to sleep.
 	Relieved func() bool
 	Log      *slog.Logger
+
+	accepted []PoolSetting // The miner may work for these pools.
 }
 
 // After steadyChecks good checks the interval grows by the factor steadySlowdown. The agent reads the
@@ -111,9 +120,19 @@ func (s *Session) Within(lifetime, ctx context.Context) error {
 // was written, apply retries until Watch.Within has passed, because it may be restarting or changing its
 // address.
 func (s *Session) apply(ctx context.Context, stats *statsCache) error {
-	order := Order{Asleep: new(false), Pools: s.Pools, Power: s.Power, OwnPower: true, awaitsStart: true}
+	order := Order{Asleep: new(false), Power: s.Power, OwnPower: true, awaitsStart: true}
+	for s.Miner.has(outsideFact) {
+		if sleepFor(ctx, s.Every) != nil {
+			return nil
+		}
+	}
+	sleepMayCome := s.Miner.OwnsSleep(false) // A miner that still hashes may yet obey the last session's sleep.
 	for end := time.Now().Add(s.Watch.withDefaults().Within); ; {
-		out, err := s.Miner.Apply(ctx, order, s.Watch)
+		var out Outcome
+		var err error
+		if order.Pools, err = s.poolsToWrite(ctx); err == nil {
+			out, err = s.Miner.Apply(ctx, order, s.Watch)
+		}
 		if out.Warning != "" {
 			s.Log.Warn(out.Warning)
 		}
@@ -121,6 +140,9 @@ func (s *Session) apply(ctx context.Context, stats *statsCache) error {
 		case ctx.Err() != nil:
 			return nil // The session ended before the miner was up.
 		case err == nil:
+			if !sleepMayCome {
+				s.Miner.MarkAwake()
+			}
 			s.Log.Info("steered", "changed", out.Changed)
 			stats.store(out.Report)
 			return nil
@@ -140,8 +162,7 @@ func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
 	if err := s.apply(ctx, stats); err != nil {
 		return err
 	}
-	var steering supervise.Steering
-	steady, began := 0, time.Now()
+	steady := 0
 	for {
 		pause := s.Every
 		if steady >= steadyChecks {
@@ -157,9 +178,11 @@ func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
 			continue // An unreachable miner may not have failed. The session ends anyway when its lease expires.
 		}
 		stats.store(now)
-		missing := (Order{Pools: s.Pools}).discrepancy(now, now)
+		missing := (Order{Pools: s.accepted}).discrepancy(now, now)
 		if missing == "" {
-			steady++
+			if steady++; steady == steadyChecks && now.State == parse.StateMining {
+				s.Miner.MarkAwake()
+			}
 			continue
 		}
 		steady = 0
@@ -170,17 +193,34 @@ func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
 			return err
 		}
 		// A reading without pools shows no stray. Waking is left to the agent, which limits how fast the site's power rises.
-		switch steering.Check(time.Since(began), missing == wrongPoolText && len(now.Pools) > 0) {
-		case supervise.Leave:
+		if missing != wrongPoolText || len(now.Pools) == 0 {
 			continue
-		case supervise.GiveUp:
-			return workload.Errorf(workload.Conflict, "%s keeps being set to another pool: somebody else controls this miner", s.Miner.Host)
 		}
-		s.Log.Warn("the device mines for another pool; restoring its pool")
-		if err := s.apply(ctx, stats); err != nil {
+		if err := s.undoStray(ctx, stats, now.Sample(0)); err != nil {
 			return err
 		}
 	}
+}
+
+// undoStray handles a miner that hashes for a pool or user that was not ordered.
+func (s *Session) undoStray(ctx context.Context, stats *statsCache, seen workload.Sample) error {
+	steering := s.Miner.Steering()
+	next := steering.Strayed(workload.Instant(time.Now().UnixMilli()), seen.User+" at "+seen.Pool, s.Yields)
+	s.Miner.Remember(steeringFact, steering)
+	switch next {
+	case supervise.Leave:
+		return nil
+	case supervise.GiveUp:
+		return workload.Errorf(workload.Conflict, "%s keeps being set to another pool: somebody else controls this miner", s.Miner.Host)
+	}
+	s.Log.Warn("the device mines for another pool; restoring its pool")
+	err := s.apply(ctx, stats)
+	if isAnswerLost(err) && s.Yields && s.Miner.Hashing(ctx) { // The order has not held through its repeated writes.
+		steering.Yielded = true
+		s.Miner.Remember(steeringFact, steering)
+		return nil
+	}
+	return err
 }
 
 // statsCache holds the latest report for the statistics API.

@@ -32,7 +32,7 @@ func (k *minerEntry) restoreDue(now time.Time) bool {
 	if r.loginDenied {
 		pause = loginRetryInterval
 	}
-	wanted := r.asFound && !r.restored && r.ordered.IsZero() && r.mining.IsZero()
+	wanted := r.asFound && !k.outside.Asleep && !r.restored && r.ordered.IsZero() && r.mining.IsZero()
 	return wanted && !r.sending && now.Sub(r.restoreTried) > pause && k.err == nil && k.miner.Controllable()
 }
 
@@ -43,14 +43,14 @@ func (f *Fleet) startRestore(ctx context.Context, k *minerEntry, now time.Time) 
 	k.sleep.sending, k.sleep.restoring, k.sleep.stop, k.sleep.restoreTried = true, true, stop, now
 	miner := f.minerFor(k)
 	miner.Turns = f.slots.order
-	slept := k.sleep.slept
+	slept, level := k.sleep.slept, k.level
 	f.done.Go(func() {
 		defer stop()
 		needed := slept || miner.ChangedBySluice()
 		var err error
 		if needed {
 			f.markWaking(k)
-			err = miner.Restore(ctx, control.Watch{Every: min(2*time.Second, f.config.PollEvery)})
+			err = miner.Restore(ctx, level, control.Watch{Every: min(2*time.Second, f.config.PollEvery)})
 		}
 		f.mu.Lock()
 		defer f.mu.Unlock()

@@ -43,8 +43,8 @@ var (
 
 // These are the names of the two drivers.
 const (
-	ControlledDriver = "netminer"
-	ObservedDriver   = "netminer-observed"
+	ControlledDriver = workload.DriverNetMiner
+	ObservedDriver   = workload.DriverObserved
 )
 
 // Name implements device.Driver.
@@ -189,6 +189,8 @@ func (d *Driver) withMiner(uuid string, do func(*control.Miner) error) error {
 		return workload.Errorf(workload.NotFound, "miner %q not found", uuid)
 	case !d.controlled:
 		return workload.Errorf(workload.Denied, "%s: %s", k.addr, readOnlyReason(k))
+	case k.level == workload.ControlWatch:
+		return workload.Errorf(workload.Denied, "%s: %s", k.addr, workload.OnlyWatched.Text()).Hint("give it control: power in its Site")
 	}
 	return do(d.fleet.minerFor(&k))
 }

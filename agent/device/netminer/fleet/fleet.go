@@ -63,6 +63,9 @@ type minerEntry struct {
 	err    error     // This is the error of the latest reading.
 	sleep  sleepState
 
+	level   workload.Control
+	outside workload.Outside // This is what the last reading and the miner's Memory showed.
+
 	firmware firmware
 
 	nextRead    time.Time

@@ -32,7 +32,7 @@ func (d *Driver) Whereabouts(uuid string) (address string, asleep bool) {
 	d.fleet.forEachEntry(uuid, func(k *minerEntry, _ time.Time) {
 		address, asleep = "", false
 		if k.displacedAt.IsZero() {
-			address, asleep = k.miner.Host, k.err == nil && k.report.State == parse.StateAsleep && !k.report.MayHash()
+			address, asleep = k.miner.Host, k.err == nil && sleeps(&k.report)
 		}
 	})
 	return address, asleep

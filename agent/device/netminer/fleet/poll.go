@@ -149,16 +149,21 @@ func (f *Fleet) pollMiner(ctx context.Context, k *minerEntry) {
 	steady := !k.awaitingSleep() && k.err == nil && k.uuid != "" && !full && !k.needsIdentity
 	k.polls, k.needsIdentity = k.polls+1, false
 	f.mu.Unlock()
+	ownedBefore := f.sleepsForSluice(k, &before)
 	if quickCheck && miner.Hashing(ctx) {
 		f.mu.Lock()
 		k.readAt = f.config.Now() // The previous report is still valid.
 		k.sleep.recordReport(&k.report, k.readAt)
 	} else if report, same := miner.Refresh(ctx, &before, steady, pools); same {
+		f.recordOutside(k, &report, ownedBefore)
 		f.recordReading(k, report, nil, time.Time{})
 		f.mu.Lock()
 		k.refreshes++
 	} else {
 		report, err := f.readFully(ctx, k, miner, &before)
+		if err == nil {
+			f.recordOutside(k, &report, ownedBefore)
+		}
 		f.recordReading(k, report, err, began)
 		f.saveMode(k.addr, &report)
 		if err == nil {

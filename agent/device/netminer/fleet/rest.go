@@ -41,6 +41,9 @@ type sleepState struct {
 	restored     bool      // The miner has its original settings back since asFound was set, or never lost them.
 	restoreTried time.Time // This is when the fleet last tried to restore the original settings.
 	watts        int64     // This is the miner's power draw when it last hashed.
+
+	obeyed     bool      // The miner was seen asleep under the present order.
+	wakeUndone time.Time // This is when the fleet last put it back to sleep after that.
 }
 
 const (
@@ -126,6 +129,9 @@ func (f *Fleet) sendSleep(ctx context.Context, addr netip.Addr, k *minerEntry, n
 		k.sleep.firstSent = now
 	}
 	k.sleep.slept, k.sleep.restored = true, false
+	if k.sleep.obeyed {
+		k.sleep.obeyed, k.sleep.wakeUndone = false, now
+	}
 	miner := f.minerFor(k) // The entry's own Miner may be in use for a reading.
 	miner.Turns = f.slots.order
 	f.config.Log.Info("a parked miner is hashing; the agent puts it to sleep", "address", addr)
@@ -166,6 +172,7 @@ func (r *sleepState) recordReport(report *parse.Report, now time.Time) {
 	switch {
 	case !report.MayHash():
 		r.firstSent, r.loginDenied, r.refused = time.Time{}, false, false
+		r.obeyed = !r.ordered.IsZero() && (r.obeyed || report.State == parse.StateAsleep)
 	case !r.firstSent.IsZero() && now.Sub(r.firstSent) > sleepTimeout:
 		r.refused = !r.loginDenied
 	}
@@ -199,7 +206,7 @@ func (d *Driver) Rest(uuid string, ordered bool) {
 	d.fleet.forEachEntry(uuid, func(k *minerEntry, now time.Time) {
 		switch {
 		case !ordered:
-			k.sleep.ordered = time.Time{}
+			k.sleep.ordered, k.sleep.obeyed = time.Time{}, false
 		case k.sleep.ordered.IsZero():
 			k.sleep.ordered, k.nextRead, k.polls = now, now.Add(fastPollInterval), 1
 			k.sleep.sessionSends = !k.sleep.mining.IsZero()

@@ -1,0 +1,36 @@
+package device
+
+import "github.com/sluice-project/sluice/workload"
+
+// Shared is a driver of standalone devices, to which people and other programs give orders too.
+type Shared interface {
+	// SetControl says how much of a device the driver may change. The agent repeats it with every measurement.
+	SetControl(uuid string, level workload.Control)
+	// Outside returns what others have done to a device.
+	Outside(uuid string) workload.Outside
+	// Reclaim ends their say: Sluice may wake the device and set its pools again.
+	Reclaim(uuid string)
+}
+
+// withShared calls do if a device's driver is Shared.
+func (s *Set) withShared(id workload.DeviceID, do func(driver Shared, uuid string)) {
+	if e, err := s.entry(id); err == nil {
+		if driver, ok := e.driver.(Shared); ok {
+			do(driver, e.device.UUID)
+		}
+	}
+}
+
+// SetControl passes a device's level of control to a driver that needs it.
+func (s *Set) SetControl(id workload.DeviceID, level workload.Control) {
+	s.withShared(id, func(driver Shared, uuid string) { driver.SetControl(uuid, level) })
+}
+
+// Outside returns what others have done to a device.
+func (s *Set) Outside(id workload.DeviceID) (seen workload.Outside) {
+	s.withShared(id, func(driver Shared, uuid string) { seen = driver.Outside(uuid) })
+	return seen
+}
+
+// Reclaim takes a device back from others, on a person's word.
+func (s *Set) Reclaim(id workload.DeviceID) { s.withShared(id, Shared.Reclaim) }

@@ -1,0 +1,60 @@
+package control
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+
+	"github.com/sluice-project/sluice/agent/device/supervise"
+)
+
+// The agent and a Session both give orders, and either may die. Memory therefore tells whose sleep a miner is in.
+const (
+	awakeFact    = "awake"         // It exists from a wake until Sluice's next order to sleep.
+	outsideFact  = "outside-sleep" // It exists while somebody else's sleep stands.
+	steeringFact = "steering"      // It holds a supervise.Steering.
+)
+
+func (m *Miner) has(fact string) bool { return m.Recall(fact, new(bool)) }
+
+// forget removes a fact without waiting for the disk, so that it delays no order to sleep.
+func (m *Miner) forget(fact string) {
+	delete(m.unsaved, fact)
+	if err := os.Remove(m.factPath(fact)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		m.Log.Error("a record of the miner is not removed", "address", m.Host, "error", err)
+	}
+}
+
+// MarkAwake records that the miner's next sleep is somebody else's, unless Sluice orders one.
+func (m *Miner) MarkAwake() { m.Remember(awakeFact, true) }
+
+// OwnsSleep reports whether Sluice is the cause if the miner sleeps now. ordered says that the caller has given it
+// orders, which a failing disk may not show.
+func (m *Miner) OwnsSleep(ordered bool) bool {
+	return !m.has(outsideFact) && !m.has(awakeFact) && (ordered || m.ChangedBySluice())
+}
+
+// MarkOutsideSleep records whether somebody else's sleep stands. No Session wakes the miner meanwhile.
+func (m *Miner) MarkOutsideSleep(stands bool) {
+	if stands {
+		m.Remember(outsideFact, true)
+	} else {
+		m.forget(outsideFact)
+	}
+}
+
+// Steering returns the record of the pools that others have set.
+func (m *Miner) Steering() (s supervise.Steering) {
+	m.Recall(steeringFact, &s)
+	return s
+}
+
+// Reclaim lets Sluice set the miner's pools again, and makes somebody else's sleep its own.
+func (m *Miner) Reclaim() {
+	m.forget(steeringFact)
+	if m.has(outsideFact) {
+		m.Remember(SleptFact, true)
+		m.forget(awakeFact)
+		m.forget(outsideFact)
+	}
+}

@@ -1,0 +1,113 @@
+package control
+
+import (
+	"context"
+	"slices"
+	"strings"
+)
+
+const (
+	workerFact  = "worker"  // It holds what followed the account in the miner's own user, such as ".r1s10".
+	adoptedFact = "adopted" // It holds the first address of the order under which the miner kept its slots.
+)
+
+// poolsToWrite returns the pools for the session's next order, or nil to leave the miner's alone. It notes in
+// s.accepted for which pools the miner may then work.
+func (s *Session) poolsToWrite(ctx context.Context) ([]PoolSetting, error) {
+	m := s.Miner
+	own, taken := m.replacedPools()
+	var found Settings
+	if s.Account != "" && (!taken || own.Kept) && len(s.Pools) > 0 {
+		var err error
+		if found, err = m.currentSettings(ctx); err != nil {
+			return nil, err
+		}
+		s.learnWorker(found.Pools)
+	}
+	s.accepted = s.namedPools()
+	if steering := m.Steering(); steering.Yielded && s.Yields {
+		return nil, nil
+	} else if steering.Yielded {
+		m.forget(steeringFact)
+	}
+	if s.adopts(found) {
+		m.Remember(adoptedFact, s.Pools[0].URL)
+		s.accepted = found.Pools
+	} else if len(s.Pools) > 0 {
+		return s.accepted, nil
+	}
+	if !taken {
+		m.Remember(poolsFact, savedPools{Kept: true})
+	}
+	return nil, nil
+}
+
+func (m *Miner) currentSettings(ctx context.Context) (Settings, error) {
+	ctrl, err := m.controller()
+	if err != nil {
+		return Settings{}, err
+	}
+	done := m.AcquireSlot(ctx)
+	defer done()
+	if ctx, err = m.beginOrder(ctx, false); err != nil {
+		return Settings{}, err
+	}
+	return ctrl.settings(ctx)
+}
+
+// workerOf returns what follows the session's account in a user. It reports false for another account.
+func (s *Session) workerOf(user string) (string, bool) {
+	return strings.TrimPrefix(user, s.Account), s.Account != "" && strings.HasPrefix(user+".", s.Account+".")
+}
+
+// learnWorker saves the miner's own name at the session's account, if it has one.
+func (s *Session) learnWorker(found []PoolSetting) {
+	for _, p := range found {
+		if worker, ours := s.workerOf(p.User); ours {
+			s.Miner.Remember(workerFact, worker)
+			return
+		}
+	}
+}
+
+// namedPools returns the ordered pools, with the miner's own name in place of the ordered one.
+func (s *Session) namedPools() []PoolSetting {
+	var own string
+	if len(s.Pools) == 0 || !s.Miner.Recall(workerFact, &own) {
+		return s.Pools
+	}
+	ordered, keeps := s.workerOf(s.Pools[0].User)
+	pools := slices.Clone(s.Pools)
+	for i, p := range pools {
+		if account, named := strings.CutSuffix(p.User, ordered); named && keeps {
+			pools[i].User = account + own
+		}
+	}
+	return pools
+}
+
+// adopts reports whether a miner is awake and has the ordered pool first, so that new slots are not worth a restart.
+// It gets them at its next wake.
+func (s *Session) adopts(found Settings) bool {
+	if len(found.Pools) == 0 || (found.Asleep != nil && *found.Asleep) {
+		return false
+	}
+	unordered := func(p PoolSetting) bool {
+		return !slices.ContainsFunc(s.accepted, func(want PoolSetting) bool {
+			return SameEndpoint(p.URL, want.URL) && p.User == want.User
+		})
+	}
+	isFirst := func(want PoolSetting) bool {
+		samePassword := !hasPassword(want) || found.Pools[0].Password == want.Password // A password may name the payee.
+		want.Password = ""
+		return samePassword && samePools(found.Pools[:1], []PoolSetting{want})
+	}
+	addresses := s.accepted[:min(1+s.Mirrors, len(s.accepted))]
+	if before := ""; s.Miner.Recall(adoptedFact, &before) && before != s.Pools[0].URL {
+		addresses = addresses[:1] // Somebody wants the miner at this very address.
+	}
+	if !slices.ContainsFunc(addresses, isFirst) {
+		return false
+	}
+	return s.Yields || !slices.ContainsFunc(found.Pools, unordered)
+}

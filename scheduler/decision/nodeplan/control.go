@@ -1,0 +1,36 @@
+package nodeplan
+
+import (
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/mining"
+)
+
+// controlOf returns Assignment.Control. A lower level holds at once, while a higher one waits for a round.
+func controlOf(v *state.View, d *state.Device) workload.Control {
+	switch {
+	case d.Kind != workload.ASIC:
+		return ""
+	case d.Watched():
+		return workload.ControlWatch
+	}
+	if level := v.Rate(v.Policy, d).Control(); level != workload.ControlFull {
+		return level
+	}
+	return ""
+}
+
+// restraint says what the process that steers a machine must leave alone.
+func restraint(v *state.View, d *state.Device, a workload.Assignment) workload.Restraint {
+	switch {
+	case !a.Control.SetsPools():
+		return workload.Restraint{KeepsPools: true}
+	case !v.Has(state.FeatureControl) || !mining.TakesSpares(*a.Mine): // A pinned program may lack the flags.
+		return workload.Restraint{}
+	}
+	r := workload.Restraint{KeepsWorker: v.BeganWith(state.FeatureControl), Yields: v.Policy.Cluster().Payout == nil}
+	if site := v.Policy.Site(d.Site); site != nil && site.WorkerNames != "" {
+		r.KeepsWorker = site.WorkerNames == "keep"
+	}
+	return r
+}

@@ -1,0 +1,43 @@
+package workload
+
+// Control is how much of an ASIC on the network Sluice may change. The zero value stands for ControlFull.
+type Control string
+
+const (
+	ControlWatch Control = "watch" // The machine gets no order.
+	ControlPower Control = "power" // Sluice sleeps, wakes and throttles it.
+	ControlFull  Control = "full"  // Sluice also sets its pools.
+)
+
+// SetsPools reports whether Sluice chooses for whom the machine works.
+func (c Control) SetsPools() bool { return c == "" || c == ControlFull }
+
+// These are the drivers of ASICs on the network. The second has those without a login, and read-only makes.
+const (
+	DriverNetMiner = "netminer"
+	DriverObserved = "netminer-observed"
+)
+
+// Restraint is what the process that steers an ASIC leaves alone. The zero value enforces the whole order.
+type Restraint struct {
+	// KeepsPools leaves pools and workers alone. The order's pool then only prices the work.
+	KeepsPools bool `json:"keeps_pools,omitempty"`
+	// KeepsWorker spares a machine that was found at the order's account its new name, and the restart for it.
+	KeepsWorker bool `json:"keeps_worker,omitempty"`
+	// Yields tolerates pools that were not ordered: a machine's own spares, and those that a rival keeps setting.
+	Yields bool `json:"yields,omitempty"`
+}
+
+// Outside is what a driver has seen others do to an ASIC.
+type Outside struct {
+	Asleep    bool   // It sleeps, and Sluice may not wake it.
+	Contested bool   // Sluice has left its pools to another program.
+	Undone    string // This describes a change that Sluice has lately undone.
+}
+
+// These values of Device.Code stand for the fields of Outside.
+const (
+	FaultAsleep    = "asleep"
+	FaultContested = "contested"
+	FaultUndone    = "change-undone"
+)
