@@ -45,6 +45,7 @@ func Parse(v *state.View, file, document string, remove []string) (Change, error
 			c.dropEarlyCoinArgs(v, d)
 			c.noteIdleTuning(v, d)
 			c.noteReplacedEndpoints(v, d)
+			c.noteUnknownMACs(v, d)
 			c.Edits = append(c.Edits, config.Edit{Put: &docs[i]})
 		}
 	}
