@@ -164,3 +164,18 @@ func TestAComingOverrideKeepsAPlanShort(t *testing.T) {
 	h.playFor(time.Minute)
 	expect.Equal(t, "the plan's life", h.asics.plan.ExpiresAt.Sub(h.asics.plan.IssuedAt), 24*time.Hour)
 }
+
+func TestACapOrdersOnlyAsManySilentMachinesToRestAsItNeeds(t *testing.T) {
+	h := runningHall(t, hallSpec{asics: stockASIC.times(3), gpus: 1, power: 0.04})
+	for _, m := range h.asics.machines {
+		m.unheard = true
+	}
+	h.playFor(5 * time.Minute)
+	h.write(`{kind: Calendar, name: cap, reduce: {to: 8kW}}`)
+	h.playFor(5 * time.Minute)
+	var orders []workload.UseKind
+	for _, m := range h.asics.machines {
+		orders = append(orders, m.record().Assigned.Kind)
+	}
+	expect.Equal(t, "orders", orders, []workload.UseKind{workload.Parked, workload.Mining, workload.Mining})
+}

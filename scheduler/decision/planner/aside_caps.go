@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/power"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -21,7 +22,8 @@ type stoppable struct {
 // yieldToCaps forces the fixed devices to rest if stopping all others cannot keep a cap. Miners go
 // before jobs, and the lowest revenue per watt goes first. It reports whether it stopped any.
 func (as *excluded) yieldToCaps() (stopped bool) {
-	if len(as.watched) == 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(as.fixed)), as.canYield) {
+	silent := as.silentASICs()
+	if len(as.watched)+len(silent) == 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(as.fixed)), as.canYield) {
 		return false
 	}
 	sums := make([]power.Draw, len(as.zones.list)) // The inventory rests in these sums.
@@ -59,7 +61,48 @@ func (as *excluded) yieldToCaps() (stopped bool) {
 	for id, why := range as.watchedOverCaps(sums) { // The order does not matter for a map.
 		as.forced[id], as.watched[id] = why, state.IntentUnwanted
 	}
+	as.restSilent(silent, sums)
 	return stopped
+}
+
+// silentASICs lists the machines that do not answer their nodes, without those that are only watched.
+func (as *excluded) silentASICs() []*state.Device {
+	var silent []*state.Device
+	for _, reasons := range []map[workload.DeviceID]workload.Reason{as.forced, as.fixed} {
+		for id := range reasons { // The list is sorted below.
+			if d := as.View.Devices.Ref(id); d.Defies.Cause == workload.NoAnswer && as.watched[id] == "" {
+				silent = append(silent, d)
+			}
+		}
+	}
+	slices.SortFunc(silent, func(a, b *state.Device) int { return cmp.Compare(as.position[a.ID], as.position[b.ID]) })
+	return silent
+}
+
+// restSilent orders as many silent machines to rest as would keep the caps. They may still hear the order. It frees no
+// room, so it is the last resort.
+func (as *excluded) restSilent(silent []*state.Device, sums []power.Draw) {
+	assumeRest := func(d *state.Device) {
+		as.zones.addDraw(sums, as.zones.of(*d), power.Draw{Fixed: -as.deviceDraw(d.ID)})
+	}
+	var miners []*state.Device
+	for _, d := range silent {
+		if _, forced := as.forced[d.ID]; forced || d.Assigned.Kind != workload.Mining {
+			assumeRest(d)
+		} else if d.Settled() {
+			miners = append(miners, d)
+		}
+	}
+	for _, d := range miners {
+		for z := as.zones.of(*d); z != decide.None; z = as.zones.parent[z] {
+			if limit := as.zones.list[z].capW; limit >= 0 && sums[z].Total() > limit {
+				assumeRest(d)
+				as.forced[d.ID] = as.whyYields(*d, z)
+				delete(as.fixed, d.ID)
+				break
+			}
+		}
+	}
 }
 
 // canYield reports whether an order would stop the work of a fixed device, such as a job on a draining node.
