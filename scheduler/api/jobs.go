@@ -161,10 +161,8 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	if err != nil {
 		return nil, err
 	}
-	if spec.Gang.Part != (workload.PartWish{}) || len(spec.Gang.Models) > 0 { // the choice needs the whole fleet
-		if err := o.core.CaughtUp(ctx); err != nil {
-			return nil, err
-		}
+	if err := o.catchUpFor(ctx, spec.Gang); err != nil {
+		return nil, err
 	}
 	v := o.core.View()
 	spec, whole := o.capacity.resolveGang(v, spec)

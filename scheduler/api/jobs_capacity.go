@@ -1,7 +1,10 @@
 package api
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
@@ -34,6 +37,19 @@ func (c *capacity) checkFits(v *state.View, spec workload.Spec) error {
 		return err
 	}
 	return nil
+}
+
+// catchUpFor waits for the whole fleet if resolveGang has a choice to make. A model's full name leaves it none.
+func (o *operator) catchUpFor(ctx context.Context, gang workload.Gang) error {
+	models, unknown := o.core.View().ResolveModels(gang)
+	if gang.Part == (workload.PartWish{}) && len(unknown) == 0 && slices.Equal(models, gang.Models) {
+		return nil
+	}
+	err := o.core.CaughtUp(ctx)
+	if cause := errors.Unwrap(err); workload.KindOf(cause) == workload.NotLeader {
+		return cause // Clients wait for an election only after this kind.
+	}
+	return err
 }
 
 // resolveGang turns a job's names of models and its request for a part into the fleet's models.

@@ -334,3 +334,17 @@ func TestAJobNamesItsModelByWords(t *testing.T) {
 		t.Errorf("got %v, want %q", err, want)
 	}
 }
+
+func TestAJobWithAModelOutlastsAnElection(t *testing.T) {
+	f, op := working(t)
+	f.behind = workload.Errorf(workload.Unavailable, "not up to date: %w", workload.Errorf(workload.NotLeader, "no leader"))
+	v := f.state.View()
+	model := string(v.Devices.At(v.DeviceIDs()[0]).Model)
+	for name, waits := range map[string]bool{model: false, "B200": true} {
+		document := strings.Replace(jobText("j", 1, "2"), "gpus: 1", fmt.Sprintf("gpus: 1, models: [%q]", name), 1)
+		_, err := op.SubmitJob(as(t, "sue", identity.Submitter), &sluicev1.SubmitJobRequest{Document: document})
+		if (err != nil) != waits || (waits && workload.KindOf(err) != workload.NotLeader) {
+			t.Errorf("%s: got %v, want a wait for the election: %t", name, err, waits)
+		}
+	}
+}
