@@ -16,7 +16,7 @@ const (
 // A loss is large from this share of a site's revenue and this many devices. One device of a small site wakes nobody.
 const (
 	largeLossShare   workload.PPM = 100_000
-	largeLossDevices              = 5
+	largeLossDevices int          = 5
 )
 
 var gradedByLoss = []Kind{DoesNotObey, CrashLoop, PoolDown, MinerMissing, LoginRefused, RefusesOrders, Quarantined, Failing, Degraded, Offline}
