@@ -76,6 +76,8 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, req *sluicev1.J
 		return workload.Errorf(workload.Exhausted, "node %s: %s", node, fault).Hint("upgrade the node's agent: older agents serve at most 64 logs at once")
 	case chosen.Reason.Code == workload.CodeStartFailed:
 		return workload.Errorf(workload.NotFound, "attempt %d of job %d could not be started, and has no log on node %s", attempt, id, node).Hint("sluice job show %d says why", id)
+	case chosen.Started == 0 && chosen.Ended == 0:
+		return workload.Errorf(workload.NotFound, "attempt %d of job %d has not started yet", attempt, id).Hint("sluice job logs %d -f waits for it", id)
 	}
 	return workload.Errorf(workload.NotFound, "%s", fault)
 }
