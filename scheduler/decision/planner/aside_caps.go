@@ -61,7 +61,10 @@ func (as *excluded) yieldToCaps() (stopped bool) {
 	for id, why := range as.watchedOverCaps(sums) { // The order does not matter for a map.
 		as.forced[id], as.watched[id] = why, state.IntentUnwanted
 	}
-	as.restSilent(silent, sums)
+	for id, why := range as.silentOverCaps(silent, sums) { // The order does not matter for a map.
+		as.forced[id] = why
+		delete(as.fixed, id)
+	}
 	return stopped
 }
 
@@ -79,9 +82,10 @@ func (as *excluded) silentASICs() []*state.Device {
 	return silent
 }
 
-// restSilent orders as many silent machines to rest as would keep the caps. They may still hear the order. It frees no
-// room, so it is the last resort.
-func (as *excluded) restSilent(silent []*state.Device, sums []power.Draw) {
+// silentOverCaps lists as many silent machines as must rest to keep the caps. They may still hear an order. It frees
+// no room, so it is the last resort.
+func (as *excluded) silentOverCaps(silent []*state.Device, sums []power.Draw) map[workload.DeviceID]workload.Reason {
+	over := map[workload.DeviceID]workload.Reason{}
 	assumeRest := func(d *state.Device) {
 		as.zones.addDraw(sums, as.zones.of(*d), power.Draw{Fixed: -as.deviceDraw(d.ID)})
 	}
@@ -97,12 +101,12 @@ func (as *excluded) restSilent(silent []*state.Device, sums []power.Draw) {
 		for z := as.zones.of(*d); z != decide.None; z = as.zones.parent[z] {
 			if limit := as.zones.list[z].capW; limit >= 0 && sums[z].Total() > limit {
 				assumeRest(d)
-				as.forced[d.ID] = as.whyYields(*d, z)
-				delete(as.fixed, d.ID)
+				over[d.ID] = as.whyYields(*d, z)
 				break
 			}
 		}
 	}
+	return over
 }
 
 // canYield reports whether an order would stop the work of a fixed device, such as a job on a draining node.
