@@ -85,13 +85,13 @@ func (sv *Manager) repair(id workload.DeviceID, uuid string, effect health.Effec
 	switch effect {
 	case health.DoReset:
 		err := sv.Devices.Reset(sv.Context(), id)
-		answer = health.ResetDone{OK: err == nil, Wait: workload.KindOf(err) == workload.Conflict, Text: words(err)}
+		answer = health.ResetDone{OK: err == nil, Wait: workload.KindOf(err) == workload.Conflict, Text: errorText(err)}
 	case health.DoTest:
 		err := sv.Devices.SelfTest(sv.Context(), id)
 		if workload.KindOf(err) == workload.Invalid { // no test: probation is one
 			err = nil
 		}
-		answer = health.TestDone{OK: err == nil, Text: words(err)}
+		answer = health.TestDone{OK: err == nil, Text: errorText(err)}
 	}
 	sv.Call(sv.Context(), func() {
 		delete(sv.repairing, id)
@@ -101,7 +101,7 @@ func (sv *Manager) repair(id workload.DeviceID, uuid string, effect health.Effec
 	})
 }
 
-func words(err error) string {
+func errorText(err error) string {
 	if err == nil {
 		return ""
 	}

@@ -19,7 +19,8 @@ func sleeps(r *parse.Report) bool { return r.State == parse.StateAsleep && !r.Ma
 func (d *Driver) SetControl(uuid string, level workload.Control) {
 	d.fleet.forEachEntry(uuid, func(k *minerEntry, _ time.Time) {
 		k.level = level
-		if r := &k.sleep; level == workload.ControlWatch {
+		if level == workload.ControlWatch {
+			r := &k.sleep
 			r.wasControlled, r.refused, r.loginDenied, r.firstSent = false, false, false, time.Time{}
 		}
 	})
