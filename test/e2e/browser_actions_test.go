@@ -77,7 +77,7 @@ func (u *pageUser) steerJob(t *testing.T) {
 	u.write("File or folder", "missing")
 	u.hit("Download the archive")
 	u.reads("[role=dialog] [role=alert]", "missing")
-	u.forgive("status of 404")
+	u.forgive("files?path=missing")
 	u.point(withText("label", "File or folder"))
 	u.write("File or folder", "out.html")
 	if got, want := u.saves("Download the archive"), "<h1>result</h1>"; !strings.Contains(got, want) {

@@ -32,6 +32,7 @@ func TestSlurmOptionsHaveTheirEffect(t *testing.T) {
 		warns  string // on standard error of sbatch
 		file   string // of the output; default NUMBER.out
 	}{
+		{option: "--qos=high", want: "qos=high"}, // It comes first, as it would stop a job on a full cluster.
 		{option: "--gpus=3", want: "visible=3 here=3 nodes=1", warns: "is taken from one node"},
 		{option: "-G v100:2", want: "visible=2", warns: "is taken from one node"},
 		{option: "--gpus-per-node=2;--nodes=2", want: "nodes=2 list=n[01-02] here=2 visible=2"},
@@ -49,7 +50,6 @@ func TestSlurmOptionsHaveTheirEffect(t *testing.T) {
 		{option: "-t 1-2", want: "span=93600"},
 		{option: "--job-name=My.Name", want: "name=My.Name", warns: "is listed as my-name"},
 		{option: "--account=physics", want: "account=physics", warns: "is no tenant here"},
-		{option: "--qos=high", want: "qos=high"},
 		{option: "--partition=long", want: "partition=long", warns: "partition"},
 		{option: "--comment='a b'", want: "comment=a b"},
 		{option: "--chdir=" + elsewhere, want: "dir=" + elsewhere},

@@ -18,17 +18,6 @@ describe('a log that is followed', () => {
     vi.useRealTimers();
     vi.unstubAllGlobals();
   });
-  it('waits for an attempt that has not started', async () => {
-    vi.stubGlobal('document', { baseURI: 'http://page/' });
-    vi.stubGlobal('sessionStorage', { getItem: () => null });
-    vi.stubGlobal('window', globalThis);
-    const refusal = () => new Response(JSON.stringify({ error: { text: 'it has not started yet' } }), { status: 404 });
-    vi.stubGlobal('fetch', (url: string) => Promise.resolve(url.includes('follow=true') ? new Response(body([line('one', 0)], true)) : refusal()));
-    const { followLog } = await import('./log');
-    let text = '';
-    await followLog('7', { attempt: 1 }, new AbortController().signal, (p) => { text += new TextDecoder().decode(p); }, vi.fn(), vi.fn());
-    expect(text).toBe('one');
-  });
   it('goes on behind its last byte when the server comes back', async () => {
     vi.stubGlobal('document', { baseURI: 'http://page/' });
     vi.stubGlobal('sessionStorage', { getItem: () => null });

@@ -49,10 +49,6 @@ export async function followLog(id: string, of: Pick<LogQuery, 'attempt' | 'node
       caughtUp();
       caughtUp = undefined;
     } catch (err) {
-      if (caughtUp && err instanceof ApiError && !passing(err)) { // An attempt has no log before its start, for which only a follower waits.
-        caughtUp = undefined;
-        continue;
-      }
       // A stream that breaks off is an error of the network, which has no kind.
       if (signal.aborted || (err instanceof ApiError && !passing(err))) throw err;
       away(err instanceof ApiError ? err : new ApiError(0, 'unreachable', 'unavailable', 'the server does not answer', 'this log goes on by itself'));

@@ -13,7 +13,7 @@ import { Loading } from './known';
 import { LogMatches, useLogSearch } from './LogMatches';
 
 /** useLog follows what some nodes of an attempt write, drawn once a frame at most. An empty name stands for the attempt's first node. */
-function useLog(id: string, attempt: number, nodes: string[], over: boolean) {
+function useLog(id: string, attempt: number, nodes: string[], begun: boolean, over: boolean) {
   const names = nodes.join(' ');
   const isOver = useRef(over);
   useEffect(() => { isOver.current = over; });
@@ -43,6 +43,7 @@ function useLog(id: string, attempt: number, nodes: string[], over: boolean) {
     setError(null);
     setEnded(false);
     setRead(false);
+    if (!begun) return; // An attempt has no log before its start.
     const take = (node: string, piece: Uint8Array, gap = 0) => {
       if (gap) setCut(true);
       log.write(node, piece);
@@ -56,7 +57,7 @@ function useLog(id: string, attempt: number, nodes: string[], over: boolean) {
       stop.abort();
       cancelAnimationFrame(frame);
     };
-  }, [id, attempt, names]);
+  }, [id, attempt, names, begun]);
   return { lines, size, cut, error, ended, read };
 }
 
@@ -74,7 +75,7 @@ export function LogView({ id, attempts }: { id: string; attempts: Attempt[] }) {
   const [chosenNode, chooseNode] = useState('');
   const node = nodes.includes(chosenNode) ? chosenNode : '';
   const read = !node ? ['', ...nodes.slice(1)] : [node === nodes[0] ? '' : node];
-  const log = useLog(id, attempt, read, ended_ms > 0);
+  const log = useLog(id, attempt, read, started_ms > 0 || ended_ms > 0, ended_ms > 0);
   const [find, setFind] = useState('');
   const searched = JSON.stringify([attempt, node, find]);
   const [cursor, setCursor] = useState({ searched, at: 0 });
