@@ -175,6 +175,8 @@ type NodePlan struct {
 	Guest *GuestOrder `json:"guest,omitempty"`
 	// Probes are the avoided pools and programs that the node checks for their return.
 	Probes []Probe `json:"probes,omitempty"`
+	// Logins are unproven. The node logs in with each, and reports its first accepted share.
+	Logins []Login `json:"logins,omitempty"`
 	// Ramp is this node's part of the site's limit on how fast mining starts; zero: no limit.
 	Ramp Ramp `json:"ramp,omitzero"`
 	// RampRests is the instant of the market clock up to which the node skips its turns: jobs have them.

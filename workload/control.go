@@ -26,6 +26,8 @@ type Restraint struct {
 	KeepsWorker bool `json:"keeps_worker,omitempty"`
 	// Yields tolerates pools that were not ordered: a machine's own spares, and those that a rival keeps setting.
 	Yields bool `json:"yields,omitempty"`
+	// Canary saves the machine's pools before it gets unproven ones. An order with KeepsPools then restores them.
+	Canary bool `json:"canary,omitempty"`
 }
 
 // Outside is what a driver has seen others do to an ASIC.

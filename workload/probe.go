@@ -17,6 +17,10 @@ type ProbeResult struct {
 	Miner string
 	// Error is empty if an endpoint took the connection, or if the program is there.
 	Error string
+	// Login is the digest of one of NodePlan.Logins. Such a result names neither pool nor miner.
+	Login  string
+	Answer LoginAnswer
+	Shares ShareStage
 }
 
 // CauseMissing is the cause of a start that failed because the program of a miner or job cannot run.

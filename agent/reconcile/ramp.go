@@ -77,11 +77,18 @@ func (s *step) mayStart(a workload.Assignment) bool {
 	if c := s.credits[a.Device]; s.now.Boot <= c.until {
 		watts -= c.watts
 	}
-	if !s.spendRamp(a.Device, watts) {
+	if !s.changesNothing(a) && !s.spendRamp(a.Device, watts) {
 		return false
 	}
 	delete(s.credits, a.Device)
 	return true
+}
+
+// changesNothing reports whether an order leaves an awake machine as it is. The sleep of an ended run may not show yet.
+func (s *step) changesNothing(a workload.Assignment) bool {
+	m, known := s.machines[a.Device]
+	_, ended := s.credits[a.Device]
+	return known && !m.Asleep && !ended && a.Mine.KeepsPools && a.Mine.PowerCap == 0
 }
 
 // changeMiningOrder handles a miner whose device goes on mining under another order. It returns false if the miner

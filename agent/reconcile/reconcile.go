@@ -203,6 +203,17 @@ func (s State) RunOn(d workload.DeviceID) (Run, bool) {
 	return Run{}, false
 }
 
+// MiningOrders returns the order of each device whose miner runs.
+func (s State) MiningOrders() map[workload.DeviceID]*workload.MineOrder {
+	orders := map[workload.DeviceID]*workload.MineOrder{}
+	for _, run := range s.Runs { // Each has a device of its own, so order does not matter.
+		if run.Mine != nil && run.Phase == RunRunning {
+			orders[run.Devices[0]] = run.Mine
+		}
+	}
+	return orders
+}
+
 // Expired reports whether the plan no longer gives permission for anything new.
 func (s State) Expired(now Now) bool { return s.Plan == nil || now.Real >= s.Plan.ExpiresAt }
 

@@ -223,7 +223,7 @@ groups:
           description: 'With so many at once, suspect the network or the power of a hall.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-node-is-silent
       - alert: SluiceDevicesFailing
-        expr: 'max by (kind) (last_over_time(sluice_incidents{kind=~"crash-loop|pool-down|miner-missing|login-refused|refuses-orders|failing|does-not-obey"}[1m])) > 0'
+        expr: 'max by (kind) (last_over_time(sluice_incidents{kind=~"crash-loop|pool-down|pool-unproven|miner-missing|login-refused|refuses-orders|failing|does-not-obey"}[1m])) > 0'
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -1747,7 +1747,10 @@ type ProbeResult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pool          string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"`
 	Miner         string                 `protobuf:"bytes,2,opt,name=miner,proto3" json:"miner,omitempty"`
-	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"` // empty if it does
+	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`    // empty if it does
+	Login         string                 `protobuf:"bytes,4,opt,name=login,proto3" json:"login,omitempty"`    // digest of a login on trial; such a result names neither pool nor miner
+	Answer        string                 `protobuf:"bytes,5,opt,name=answer,proto3" json:"answer,omitempty"`  // of the pool to that login: accepted, denied or unreachable
+	Shares        int32                  `protobuf:"varint,6,opt,name=shares,proto3" json:"shares,omitempty"` // workload.ShareStage
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1801,6 +1804,27 @@ func (x *ProbeResult) GetError() string {
 		return x.Error
 	}
 	return ""
+}
+
+func (x *ProbeResult) GetLogin() string {
+	if x != nil {
+		return x.Login
+	}
+	return ""
+}
+
+func (x *ProbeResult) GetAnswer() string {
+	if x != nil {
+		return x.Answer
+	}
+	return ""
+}
+
+func (x *ProbeResult) GetShares() int32 {
+	if x != nil {
+		return x.Shares
+	}
+	return 0
 }
 
 // WorkReport says what some devices did while no leader saw them. A large node sends several,
@@ -3831,11 +3855,14 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x05guest\x18Q \x01(\v2\x16.sluice.v1.GuestReportR\x05guest\x12,\n" +
 	"\x05files\x18R \x01(\v2\x16.sluice.v1.FilesReportR\x05files\":\n" +
 	"\x06Probes\x120\n" +
-	"\aresults\x18\x01 \x03(\v2\x16.sluice.v1.ProbeResultR\aresults\"M\n" +
+	"\aresults\x18\x01 \x03(\v2\x16.sluice.v1.ProbeResultR\aresults\"\x93\x01\n" +
 	"\vProbeResult\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x14\n" +
 	"\x05miner\x18\x02 \x01(\tR\x05miner\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"X\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\x12\x14\n" +
+	"\x05login\x18\x04 \x01(\tR\x05login\x12\x16\n" +
+	"\x06answer\x18\x05 \x01(\tR\x06answer\x12\x16\n" +
+	"\x06shares\x18\x06 \x01(\x05R\x06shares\"X\n" +
 	"\n" +
 	"WorkReport\x12\x19\n" +
 	"\buntil_ms\x18\x01 \x01(\x03R\auntilMs\x12/\n" +

@@ -12,7 +12,8 @@ const maxProbes = 256
 func ProbesToProto(results []workload.ProbeResult) *pb.Probes {
 	m := &pb.Probes{}
 	for _, r := range results {
-		m.Results = append(m.Results, &pb.ProbeResult{Pool: string(r.Pool), Miner: r.Miner, Error: workload.OneLine(r.Error, workload.MaxLastOutput)})
+		m.Results = append(m.Results, &pb.ProbeResult{Pool: string(r.Pool), Miner: r.Miner, Error: workload.OneLine(r.Error, workload.MaxLastOutput),
+			Login: r.Login, Answer: string(r.Answer), Shares: int32(r.Shares)})
 	}
 	return m
 }
@@ -21,7 +22,9 @@ func ProbesToProto(results []workload.ProbeResult) *pb.Probes {
 func ProbesFromProto(m *pb.Probes) []workload.ProbeResult {
 	var results []workload.ProbeResult
 	for _, r := range m.GetResults()[:min(len(m.GetResults()), maxProbes)] {
-		results = append(results, workload.ProbeResult{Pool: workload.PoolName(clip(r.GetPool())), Miner: clip(r.GetMiner()), Error: workload.OneLine(r.GetError(), workload.MaxLastOutput)})
+		results = append(results, workload.ProbeResult{Pool: workload.PoolName(clip(r.GetPool())), Miner: clip(r.GetMiner()),
+			Error: workload.OneLine(r.GetError(), workload.MaxLastOutput),
+			Login: clip(r.GetLogin()), Answer: workload.LoginAnswer(clip(r.GetAnswer())), Shares: workload.ShareStage(r.GetShares())})
 	}
 	return results
 }

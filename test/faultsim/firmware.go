@@ -14,6 +14,7 @@ import (
 type firmware struct {
 	slots  []workload.MineOrder
 	asleep bool
+	former []workload.MineOrder // A canary had these slots.
 	// lulled says that the sleep is somebody else's, and written that Sluice has set the slots.
 	lulled, written bool
 	steering        supervise.Steering
@@ -49,7 +50,7 @@ func (m *machine) activeSlot() *workload.MineOrder {
 		return nil
 	}
 	for i := range f.slots {
-		if pool := m.n.w.pools[f.slots[i].Pool]; !pool.dead && !pool.mute {
+		if m.n.w.givesWork(&f.slots[i]) {
 			return &f.slots[i]
 		}
 	}
@@ -88,7 +89,7 @@ func (m *machine) configure(slots []workload.MineOrder) {
 }
 
 func sameSlots(a, b []workload.MineOrder) bool {
-	return slices.EqualFunc(a, b, func(x, y workload.MineOrder) bool { return x.Pool == y.Pool && x.Wallet == y.Wallet })
+	return slices.EqualFunc(a, b, func(x, y workload.MineOrder) bool { return x.Login().Equal(y.Login()) })
 }
 
 // steer stands for `sluice agent steer`.
@@ -99,8 +100,16 @@ func (p *proc) steer(m *machine) {
 		if !p.stillThere() || m.silent() || f.lulled {
 			return p.stillThere()
 		}
+		if !order.KeepsPools && !order.Canary {
+			f.former = nil
+		} else if order.Canary && f.former == nil {
+			f.former = f.slots
+		}
 		next := supervise.Leave
 		switch {
+		case order.KeepsPools && f.former != nil:
+			m.configure(f.former)
+			f.former = nil
 		case !applied && (order.KeepsPools || (order.Yields && f.steering.Yielded)):
 			m.configure(f.slots)
 		case !applied && order.KeepsWorker && !f.written && !f.asleep && sameSlots(f.slots[:1], slots[:1]):
@@ -163,7 +172,7 @@ func (m *machine) addDetails(s *workload.Sample) {
 	case m.hung && m.kind == workload.GPU: // Its miner repeats the last rate.
 		s.Hashrate, s.Utilisation = int64(m.steady(order.Algorithm).rate*1000), 0
 	case m.kind == workload.ASIC && s.Hashrate > 0:
-		s.Pool = workload.HostPort(order.Endpoints[0])
+		s.Pool, s.User = workload.HostPort(order.Endpoints[0]), order.Wallet
 		if m.lacksBoard {
 			s.BoardFault, s.Boards = "board 2 does not hash", workload.One*2/3
 		}

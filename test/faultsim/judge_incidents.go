@@ -130,6 +130,8 @@ func (w *world) hasCause(i incident.Incident) bool {
 	switch i.Kind {
 	case incident.PoolDown:
 		return w.recent(poolFault, retryTime)
+	case incident.PoolUnproven: // Whatever stops a canary fails its trial.
+		return w.recent(poolFault, w.now) || w.recent(processFault, w.now) || w.recent(deviceFault, w.now)
 	case incident.CrashLoop, incident.MinerMissing, incident.FailsJobs:
 		return w.recent(processFault, retryTime)
 	case incident.NotHeard, incident.Fenced, incident.OrderUnheard, incident.Stuck, incident.Maintenance:

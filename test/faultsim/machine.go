@@ -151,8 +151,7 @@ func (m *machine) starves() bool {
 	if order == nil {
 		return false
 	}
-	pool := m.n.w.pools[order.Pool]
-	return pool.dead || pool.mute || m.offline
+	return !m.n.w.givesWork(order) || m.offline
 }
 
 func (m *machine) warming() bool { return m.order() != nil && m.n.w.now-m.started < m.warmUp }

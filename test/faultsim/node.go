@@ -13,12 +13,15 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/mining"
 )
 
 // node is one machine: its disk, its agent process and its workloads. What the
 // agent decides and says is package reconcile; how it saves and connects follows
 // package agent.
 type node struct {
+	logins map[string]mining.ShareWatch // The key is a digest.
+
 	cleans bool // Some GPU's memory is being freed, or the reconciler thinks so.
 
 	w        *world

@@ -33,6 +33,7 @@ func (n *node) observe() nodeReport {
 			r.replicas[id] = m.proc.replicaStatus()
 		}
 	}
+	r.probes = append(r.probes, n.tryLogins(r.samples)...)
 	return r
 }
 

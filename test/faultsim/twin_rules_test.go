@@ -292,8 +292,8 @@ func TestATakeoverBeginsNoDwell(t *testing.T) {
 	expect.Equal(t, "asleep in the peak", h.asics.machines[0].sleeps(), true)
 }
 
-func TestAPlanWarnsIfMinersLoseEveryKnownAddress(t *testing.T) {
-	h := runningHall(t, twoASICs(false))
+func TestAPlanWarnsIfMinersLoseEveryKnownAddressWithoutATrial(t *testing.T) {
+	h := runningHall(t, twoASICs(false), strings.Replace(poolAt("btc", "BTC", 1, endpointOf("btc")), "FPPS", "SOLO", 1))
 	const typo = "stratum+tcp://tpyo.example:3333"
 	for endpoints, want := range map[string]bool{typo: true, typo + `", "` + endpointOf("btc"): false} {
 		text := fmt.Sprintf(`{kind: Pool, name: btc, coin: BTC, scheme: FPPS, wallet: w-btc, endpoints: ["%s"]}`, endpoints)

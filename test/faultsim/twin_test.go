@@ -52,6 +52,7 @@ var hallFaults = []hallFault{
 	{"board weakens", time.Hour, 8 * time.Hour, func(h miningHall, m *machine, part span) { h.breaks(m, &m.weak, part) }},
 	{"technician works", 5 * time.Minute, 4 * time.Hour, miningHall.lulls},
 	{"second manager", 10 * time.Minute, 8 * time.Hour, miningHall.contests},
+	{"typo", time.Minute, 2 * time.Hour, miningHall.mistypes},
 }
 
 // drawMiningHall draws twelve ASICs, two of which start slowly, and a rig.
@@ -85,6 +86,20 @@ func (h miningHall) playDay() float64 {
 	h.playUntil(takeover)
 	before := h.net()
 	h.playFor(24 * time.Hour)
+	return h.net() - before
+}
+
+// weekendEvery is how many seeds share one weekend without servers.
+const weekendEvery = 10
+
+// playWeekend returns the net of 60 hours without servers. The rig is off, as a GPU's lease lasts only a day.
+func (h miningHall) playWeekend() float64 {
+	h.gpus.crash()
+	if !h.alone {
+		h.lose()
+	}
+	before := h.net()
+	h.playFor(60 * time.Hour)
 	return h.net() - before
 }
 
@@ -130,6 +145,11 @@ func playTwins(t *testing.T, seed uint64) (net, twinNet float64) {
 	}
 	if open := h.leader.operator.Incidents(asAdmin); len(open) > 0 {
 		t.Errorf("at the end: got the incident %q, want none", open[0].Text)
+	}
+	if seed%weekendEvery == 0 {
+		if got, want := h.playWeekend(), twin.playWeekend(); got < 0.998*want {
+			t.Errorf("the weekend: got %.3f USD, want 99.8 %% of the twin's %.3f", got, want)
+		}
 	}
 	if t.Failed() {
 		t.Logf("power at %g USD/kWh\n%s\nrepeat: go test ./test/faultsim -run TestTwinDays -twins 1 -seed %d -trace", spec.power, strings.Join(story, "\n"), seed)

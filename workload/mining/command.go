@@ -232,7 +232,7 @@ func Check(command []string) error {
 // does not reach the process and is left out.
 func SameProcess(a, b workload.MineOrder) bool {
 	return a.Coin == b.Coin && a.Algorithm == b.Algorithm && a.Pool == b.Pool && a.Wallet == b.Wallet && a.Password == b.Password && a.Miner == b.Miner &&
-		slices.EqualFunc(a.Spares, b.Spares, sameSpare) && a.Restraint == b.Restraint &&
+		slices.EqualFunc(a.Spares, b.Spares, workload.Login.Equal) && a.Restraint == b.Restraint &&
 		a.PowerCap == b.PowerCap && slices.Equal(a.Endpoints, b.Endpoints) && slices.Equal(a.Command, b.Command) && a.SHA256 == b.SHA256 &&
 		a.Isolation == b.Isolation && a.Clocks == b.Clocks && a.Fan == b.Fan && (!uses(a.Command, "{watts}") || a.Watts == b.Watts)
 }

@@ -1,7 +1,6 @@
 package mining
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/sluice-project/sluice/workload"
@@ -49,8 +48,4 @@ func lastValue(argv []string, flag, fallback string) string {
 		return fallback
 	}
 	return values[len(values)-1]
-}
-
-func sameSpare(a, b workload.SparePool) bool {
-	return a.Pool == b.Pool && a.Wallet == b.Wallet && a.Password == b.Password && slices.Equal(a.Endpoints, b.Endpoints)
 }

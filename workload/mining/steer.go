@@ -24,6 +24,9 @@ func restraintArgs(order workload.MineOrder) (args []string) {
 	if order.Yields {
 		args = append(args, "--yield")
 	}
+	if order.Canary {
+		args = append(args, "--canary")
+	}
 	return args
 }
 

@@ -207,6 +207,7 @@ func (cfg *CheckConfig) failed(stage string, err error) error {
 	}
 	switch {
 	case errors.As(err, &refused) && stage == StageAuthorise:
+		err = deniedError{err}
 		return fail(workload.Denied, "the pool does not know this worker or wallet; see --user and --password")
 	case errors.As(err, &refused) && isOtherDialect(err):
 		return fail(workload.Denied, "it can be reached, and speaks neither Stratum v1 nor a dialect of it that can be tried here")

@@ -34,6 +34,7 @@ const (
 type prober struct {
 	targets  map[probeKey]*probeTarget
 	accepted map[workload.DeviceID]int64
+	logins   []*loginTrial
 	// reported holds the results that the server of reportedTo has.
 	reported   []workload.ProbeResult
 	reportedTo *part.Session
@@ -56,11 +57,12 @@ type probeTarget struct {
 	result *workload.ProbeResult
 }
 
-// want notes that the plan names a target. Other endpoints or another program void its result.
+// want notes that the plan names a target. Other endpoints or another program void its result. During a
+// trial a plan names two addresses of a pool, of which the first counts.
 func (p *prober) want(probe workload.Probe, now time.Duration) *probeTarget {
 	key := probeKey{probe.Pool, probe.Miner}
 	t := p.targets[key]
-	if t == nil || t.Program != probe.Program || !slices.Equal(t.Endpoints, probe.Endpoints) {
+	if t == nil || (t.wanted != now && (t.Program != probe.Program || !slices.Equal(t.Endpoints, probe.Endpoints))) {
 		t = &probeTarget{Probe: probe}
 		p.targets[key] = t
 	}
@@ -128,6 +130,9 @@ func (p *prober) results() []workload.ProbeResult {
 	slices.SortFunc(results, func(a, b workload.ProbeResult) int {
 		return cmp.Or(cmp.Compare(a.Miner, b.Miner), cmp.Compare(a.Pool, b.Pool))
 	})
+	for _, t := range p.logins {
+		results = append(results, t.result())
+	}
 	return results
 }
 
@@ -140,7 +145,9 @@ func (mm *Manager) StartProbes(samples []workload.Sample) {
 	}
 	if state.Banned(mm.Clocks(), 0) {
 		clear(p.targets)
+		p.logins = nil
 	} else {
+		mm.tryLogins(samples)
 		p.markLeft(state.Runs, min(time.Minute, mm.config.ReturnAfter/4))
 		for _, t := range p.due(state.Plan, samples, mm.Boottime()) {
 			mm.Go(func() {

@@ -82,7 +82,7 @@ func (m *asicMode) observe(rating state.Rating, o market.Option, setting market.
 	if counted.Hashrate == 0 {
 		return market.Reading{}, false // Its first trial must not end with the rate of a start.
 	}
-	if shown.Watts > 0 && !read {
+	if shown.Watts > 0 && !read && !falls(counted.Hashrate, shown.Hashrate) {
 		return market.Reading{}, false // Its profile may simply be wrong, and its first reading corrects both figures.
 	}
 	if shown.Hashrate == 0 {

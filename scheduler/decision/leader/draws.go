@@ -203,5 +203,6 @@ func (u *usage) hashingFor(v *state.View, d *state.Device, s workload.Sample, ha
 	}
 	failure, _ := avoidOf(d, market.Choice{Pool: d.Work.Pool})
 	rejected := u.spare == "" && failure.Detail == rejectsEveryShare
-	return state.Hashing{Hashrate: hashrate, Unpaid: s.NoPool || u.foreign || rejected, Spare: u.spare}
+	foreign := u.foreign && v.HoldOf(d, d.Work.Pool) == state.Hold{}
+	return state.Hashing{Hashrate: hashrate, Unpaid: s.NoPool || foreign || rejected, Spare: u.spare}
 }

@@ -66,7 +66,9 @@ func (c *nodeCheck) takeSamples(sample func(workload.DeviceID) (workload.Sample,
 		r := c.runs[d.ID]
 		// Such a machine says nothing about the ordered pool.
 		inOtherHands := d.KeepsPools(c.view.Policy) || d.Code == workload.FaultAsleep || d.Code == workload.FaultContested
-		if d.Assigned.Kind != workload.Mining || !d.Usable() || d.Use.Kind == workload.Offline || inOtherHands {
+		held := c.view.HoldOf(d, d.Work.Pool) != state.Hold{}
+		onTrial := held && c.view.Proofs[d.Work.Pool].Trial.Phase != state.ProofFailed
+		if d.Assigned.Kind != workload.Mining || !d.Usable() || d.Use.Kind == workload.Offline || inOtherHands || onTrial {
 			if r != nil && d.Failed != nil {
 				*r = run{crashing: r.crashing}
 			} else {
@@ -85,6 +87,9 @@ func (c *nodeCheck) takeSamples(sample func(workload.DeviceID) (workload.Sample,
 		s, known := sample(d.ID)
 		if known && s.Age == 0 && d.Use.Kind == workload.Mining {
 			r.take(s, c.now)
+			if held {
+				s.Pool = "" // It stays with its former pool on purpose.
+			}
 			if s.Pool != r.address && c.view.Has(state.FeatureSparePools) {
 				r.address, r.onSpare = s.Pool, d.SpareAt(c.view.Policy, s.Pool) != ""
 				r.moved = c.now
@@ -189,7 +194,7 @@ func (c *nodeCheck) evidence() []*poolEvidence {
 			if (reached && r.hashed) || ((reached || !remote(d)) && c.lasted(r.noHash, noWorkAfter)) {
 				e.stalled++
 			}
-			if r.hashed && c.lasted(r.noHash, max(c.noWorkLimit(d, r), c.startTimeout(d))) {
+			if r.hashed && c.lasted(r.noHash, max(c.noWorkLimit(d, r), startTimeout(c.view, d))) {
 				e.stopped++
 			}
 		case r.onSpare:
@@ -217,18 +222,18 @@ func (c *nodeCheck) noWorkLimit(d *state.Device, r *run) time.Duration {
 	case remote(d) && r.hashed && !r.starting:
 		return noWorkAfter
 	case remote(d):
-		return c.startTimeout(d)
+		return startTimeout(c.view, d)
 	}
 	return noWorkAfter + time.Duration(c.endpoints(r.pool)-1)*endpointTimeout
 }
 
 // startTimeout is how long a device may take to start before its pool gets the blame. Starts vary, and a
 // false verdict costs every device another one, so the timeout is twice the warm-up.
-func (c *nodeCheck) startTimeout(d *state.Device) time.Duration {
+func startTimeout(v *state.View, d *state.Device) time.Duration {
 	if d.Sim { // A practice miner starts at once, whatever its profile says.
 		return minStartTimeout
 	}
-	return max(minStartTimeout, 2*c.view.Rate(c.view.Policy, d).Warmup(d.Work.Coin, d.Work.Miner))
+	return max(minStartTimeout, 2*v.Rate(v.Policy, d).Warmup(d.Work.Coin, d.Work.Miner))
 }
 
 func (c *nodeCheck) endpoints(name workload.PoolName) int {

@@ -101,10 +101,10 @@ func (c *nodeCheck) outageOf(d *state.Device, a market.Avoid) time.Duration {
 	if r == nil || (r.onSpare && r.working != 0) {
 		return 0
 	}
-	if a.Cause == market.PoolUnreachable && p.up() && !c.lasted(p.since, c.startTimeout(d)) {
+	if a.Cause == market.PoolUnreachable && p.up() && !c.lasted(p.since, startTimeout(c.view, d)) {
 		return 0
 	}
-	if r.noPool == 0 && r.noHash > a.At && !c.lasted(r.noHash, c.startTimeout(d)) {
+	if r.noPool == 0 && r.noHash > a.At && !c.lasted(r.noHash, startTimeout(c.view, d)) {
 		return 0
 	}
 	return c.now.Sub(cmp.Or(r.noPool, r.noHash, r.shared, c.now))

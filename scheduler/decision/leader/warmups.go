@@ -30,6 +30,7 @@ type warmups struct {
 // start records the first samples of one device on one order.
 type start struct {
 	key     market.WarmupKey
+	epoch   workload.Epoch
 	since   workload.Instant
 	planned int64 // planned is the hashrate of the order, or 0 in a first trial.
 	samples []startSample
@@ -81,7 +82,7 @@ func (w *warmups) followNewStarts(v *state.View, devices []*state.Device, now wo
 		key := rater.Rate(d).WarmupKey(d.Work.Coin, d.Work.Miner)
 		if followed[key] < maxStarts {
 			followed[key]++
-			w.starts[id] = &start{key: key, since: d.Since, planned: d.Work.Hash}
+			w.starts[id] = &start{key: key, epoch: d.Epoch, since: d.Since, planned: d.Work.Hash}
 		}
 	}
 }
@@ -111,7 +112,12 @@ func (w *warmups) finish(s *start, logged market.Warmups) (market.Warmup, bool) 
 
 // continues reports whether the start needs more samples, and its device can still give them.
 func (s *start) continues(d *state.Device, now workload.Instant) bool {
-	return d != nil && d.Since == s.since && s.hashing < startSamples && now.Sub(s.since) < maxWarmup
+	if d == nil {
+		return false
+	}
+	// A pool's trial replaces a machine's process in the middle of a start.
+	handedOver := remote(d) && d.Epoch == s.epoch && s.hashing < len(s.samples)
+	return (d.Since == s.since || handedOver) && s.hashing < startSamples && now.Sub(s.since) < maxWarmup
 }
 
 func (s *start) add(now workload.Instant, sample workload.Sample) {

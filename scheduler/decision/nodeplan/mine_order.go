@@ -3,12 +3,13 @@ package nodeplan
 import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/mining"
 )
 
 // mineOrder tells a node how to mine an option. It returns nil if the pool has no wallet.
-func mineOrder(set *config.Set, o market.Option) *workload.MineOrder {
+func mineOrder(set *config.Set, o market.Option, hold state.Hold) *workload.MineOrder {
 	pool, coin := set.Pool(o.Pool), set.Coin(o.Coin)
 	wallet := set.Wallet(pool.Wallet)
 	if wallet == nil {
@@ -17,6 +18,9 @@ func mineOrder(set *config.Set, o market.Option) *workload.MineOrder {
 	order := new(set.CoinOrder(o.Miner, o.Coin))
 	order.Coin, order.Algorithm, order.Pool, order.Endpoints, order.Wallet = o.Coin, coin.Algorithm, o.Pool, pool.Endpoints, wallet.Address
 	order.Password = pool.Password
+	if hold.Former != nil {
+		*order = order.At(*hold.Former)
+	}
 	order.PowerCap, order.Hashrate, order.Watts = o.Mode.PowerCap, o.Mode.Hashrate, o.Mode.Power
 	order.Clocks = workload.Clocks(o.Mode.Clocks)
 	order.Fan = int(o.Mode.Fan.Of(100, workload.Up))

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -17,5 +18,5 @@ func TestAMinersCommandIsResolvedUnlessItWasSigned(t *testing.T) {
 	v.Policy.Wallet("w").Miners = []string{"signed"}
 	expect.Equal(t, "signed", order().Command, []string{"prog", "{pool.password}"})
 	v.Policy.Pool("p").Wallet = "deleted"
-	expect.Equal(t, "without a wallet", mineOrder(v.Policy, market.Option{Pool: "p", Coin: "KAS", Miner: "practice"}), nil)
+	expect.Equal(t, "without a wallet", mineOrder(v.Policy, market.Option{Pool: "p", Coin: "KAS", Miner: "practice"}, state.Hold{}), nil)
 }

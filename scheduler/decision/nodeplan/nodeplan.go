@@ -50,7 +50,8 @@ func For(v *state.View, ahead *Outlook, cluster string, id workload.NodeID, wall
 		p.Ramp = ahead.ramp(v, node)
 		p.RampRests = max(RestsUntil(v, node), ahead.slots[node.Site].from)
 	}
-	p.Probes = probes(v, node)
+	p.Logins = triedLogins(v, id)
+	p.Probes = probes(v, node, p.Logins)
 	p.Data = dataOrder(v, id)
 	p.Removed = v.RemovedJobs()
 	p.Payouts = payouts(v.Policy, p.Assignments)
@@ -103,8 +104,10 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 	case workload.Mining:
 		a.Lease = v.Policy.Cluster().MiningLease
 		rating := v.Rate(v.Policy, &d)
+		var hold state.Hold
 		if o, ok := rating.Option(); ok {
-			a.Mine = mineOrder(v.Policy, o)
+			hold = v.HoldOf(&d, o.Pool)
+			a.Mine = mineOrder(v.Policy, o, hold)
 			if a.Mine != nil && o.Watts != a.Mine.Watts && rating.OwnDraws && v.Nodes.Ref(d.Node).Agent.Has(state.FeatureOwnDraws) {
 				a.Mine.OwnWatts = o.Watts
 			}
@@ -113,8 +116,8 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 		if a.Mine == nil { // the option has gone; the next plan moves the device
 			a.Use = workload.Use{Kind: workload.Parked}
 		} else {
-			a.Mine.Spares = spares(v, &d, *a.Mine)
 			a.Mine.Restraint = restraint(v, &d, a)
+			setSlots(v, &d, a.Mine, hold)
 		}
 		if p := v.Policy.Profile(d.Model); p != nil {
 			a.Hottest = p.Hottest

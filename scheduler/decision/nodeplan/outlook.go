@@ -85,7 +85,7 @@ func (o outlookView) Bans(site workload.SiteName) []workload.Window {
 func (o outlookView) bansOn(site workload.SiteName, as []workload.Assignment) []workload.Window {
 	solo := false
 	for _, a := range as {
-		if a.AsFound || a.Control == workload.ControlPower { // It mines for a pool of its own.
+		if a.AsFound || a.Control == workload.ControlPower || (a.Mine != nil && a.Mine.KeepsPools) { // It mines for a pool of its own.
 			return o.Bans(site)
 		}
 	}

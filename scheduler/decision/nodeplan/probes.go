@@ -9,9 +9,15 @@ import (
 )
 
 // probes lists the avoided pools and the missing programs of a node's devices. It adds the pools to which they
-// could move, so that none restarts for another dead one.
-func probes(v *state.View, node state.Node) []workload.Probe {
+// could move, so that none restarts for another dead one. A pool on trial is probed at its former address, where
+// its devices still work.
+func probes(v *state.View, node state.Node, tried []workload.Login) []workload.Probe {
 	var list []workload.Probe
+	for _, login := range tried {
+		if former := v.Proofs[login.Pool].Passed; former.Pool != "" {
+			list = append(list, workload.Probe{Pool: login.Pool, Endpoints: former.Endpoints})
+		}
+	}
 	listed := func(pool workload.PoolName, miner string) bool {
 		return slices.ContainsFunc(list, func(p workload.Probe) bool { return p.Pool == pool && p.Miner == miner })
 	}

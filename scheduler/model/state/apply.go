@@ -196,6 +196,8 @@ func (s *State) dispatch(c Command) Result {
 		return s.applyDrew(*c.Drew)
 	case c.Readings != nil:
 		return s.applyReadings(*c.Readings)
+	case c.Tried != nil:
+		return s.applyTried(*c.Tried)
 	case c.Avoided != nil:
 		return s.applyAvoided(*c.Avoided)
 	case c.Unwatched != nil:

@@ -24,7 +24,7 @@ func TestARegistrationBringsTheMachineAndKeepsTheDrain(t *testing.T) {
 }
 
 func TestAnotherCardInheritsNoFailures(t *testing.T) {
-	c := mining(t)
+	c := miningCluster(t)
 	c.report(c.event(EventExited, "n1/0", quits(1, "")))
 	c.use("n1/0", workload.Draining)
 	again := registration("n1", 1)
@@ -34,7 +34,7 @@ func TestAnotherCardInheritsNoFailures(t *testing.T) {
 }
 
 func TestWorkOfAnOlderEpochDoesNotCountAsTheOrder(t *testing.T) {
-	c := mining(t)
+	c := miningCluster(t)
 	again := registration("n1", 1)
 	again.Running = []Running{{Devices: []workload.DeviceID{"n1/0"}, Epoch: 1}}
 	c.do(Command{Node: again})
@@ -49,7 +49,7 @@ func TestWorkOfAnOlderEpochDoesNotCountAsTheOrder(t *testing.T) {
 }
 
 func TestAnEventCountsOnce(t *testing.T) {
-	c := mining(t)
+	c := miningCluster(t)
 	crash := c.event(EventExited, "n1/0", quits(1, ""))
 	c.report(crash)
 	c.ignores("a repeat", reporting(crash))

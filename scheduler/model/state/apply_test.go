@@ -80,7 +80,7 @@ func TestACoinThatLosesItsFeedEarnsNothingAtOnce(t *testing.T) {
 }
 
 func TestADeviceRemembersItsCoinOnlyWhileParked(t *testing.T) {
-	c := mining(t)
+	c := miningCluster(t)
 	c.park("n1/0")
 	expect.Equal(t, "parked", c.device("n1/0").Left, "KAS")
 	c.startMiner("n1/0")

@@ -116,6 +116,8 @@ type Command struct {
 
 	Etcd  *EtcdFounded `json:"etcd,omitempty" since:"13"`
 	Clone *CloneSeen   `json:"clone,omitempty" since:"13"`
+
+	Tried *PoolTried `json:"tried,omitempty" since:"15"`
 }
 
 // Via is from where and with what a person gave their word.

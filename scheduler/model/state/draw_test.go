@@ -42,7 +42,7 @@ func TestWhichMeasurementsEachVersionBooks(t *testing.T) {
 }
 
 func TestAStaleOrNegativeMeasurementIsIgnored(t *testing.T) {
-	c := mining(t)
+	c := miningCluster(t)
 	for name, m := range map[string]DeviceDrew{
 		"an earlier use":    {Device: "n1/0", Since: c.at - 1, Watts: 1},
 		"an unknown device": {Device: "x/0", Watts: 1},

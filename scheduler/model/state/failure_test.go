@@ -13,8 +13,8 @@ func quits(code int, refused workload.Refusal) func(*WorkloadEvent) {
 	}
 }
 
-// mining is a cluster with one device that mines.
-func mining(t *testing.T) *cluster {
+// miningCluster is a cluster with one device that mines.
+func miningCluster(t *testing.T) *cluster {
 	c := newCluster(t)
 	c.register("n1", 1)
 	c.do(Command{Plan: &Plan{Moves: []Move{c.mine("n1/0")}}})
@@ -37,7 +37,7 @@ func (c *cluster) failing(want workload.Code, row int, looping bool) {
 
 // A miner with a wrong flag starts every time, so only a long run clears its failures.
 func TestACrashLoopIsCountedAcrossItsStarts(t *testing.T) {
-	c := mining(t)
+	c := miningCluster(t)
 	c.failing("", 0, false)
 	c.report(c.event(EventExited, "n1/0", quits(2, "")))
 	c.failing(workload.CodeExit, 1, false)
@@ -60,7 +60,7 @@ func TestACrashLoopIsCountedAcrossItsStarts(t *testing.T) {
 }
 
 func TestAnOrderedEndIsNoFailure(t *testing.T) {
-	c := mining(t)
+	c := miningCluster(t)
 	c.report(c.event(EventStopped, "n1/0", func(e *WorkloadEvent) { e.Code, e.Cause = 143, "lease" }))
 	c.failing("", 0, false)
 	c.report(c.event(EventStarted, "n1/0"))
@@ -73,7 +73,7 @@ func TestAnOrderedEndIsNoFailure(t *testing.T) {
 
 // One refused login is enough to alert a person. It is forgotten soon after a login succeeds.
 func TestARefusedLoginIsNoFirstFailure(t *testing.T) {
-	c := mining(t)
+	c := miningCluster(t)
 	c.report(c.event(EventExited, "n1/0", quits(5, workload.LoginRefused)))
 	c.failing(workload.CodeLoginRefused, 1, true)
 	c.report(c.event(EventStarted, "n1/0"))
@@ -97,7 +97,7 @@ func TestAFailedStartKeepsItsReason(t *testing.T) {
 
 // Events without failure details, from older nodes and logs, have the same effect as before.
 func TestOlderEndsCountNothing(t *testing.T) {
-	c := mining(t)
+	c := miningCluster(t)
 	c.report(c.event(EventExited, "n1/0", exit(2)))
 	c.failing("", 0, false)
 	if v := (Command{Events: &WorkloadsReported{Events: []WorkloadEvent{{Cause: "self"}}}}).Needs(); v != Version4 {

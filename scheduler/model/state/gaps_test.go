@@ -286,7 +286,7 @@ func TestAnOrderIsRememberedWhileTheDeviceStillWorksOnIt(t *testing.T) {
 		c.report(c.event(end, "a/0"))
 		expect.Equal(t, "once "+string(end), c.device("a/0").Superseded, nil)
 	}
-	old := mining(t)
+	old := miningCluster(t)
 	old.park("n1/0")
 	expect.Equal(t, "before version 12", old.device("n1/0").Superseded, nil)
 }

@@ -169,6 +169,10 @@ func (m *machine) command() Command {
 		c.Clone = &CloneSeen{Node: m.node(), Boot: "clone", Host: Host{Hardware: "other"}}
 	case k < 68 && m.n(0, 1) == 0:
 		c.Setting = &SettingChanged{Name: "backups", Sealed: []byte("ab")[:m.n(0, 2)], Over: m.s.Settings["backups"].Index + uint64(m.n(0, 1))}
+	case k < 68 && m.s.Has(FeaturePoolProofs) && m.chance(50):
+		login, _ := LoginOf(m.s.Policy, "kas")
+		phase := []ProofPhase{ProofCanary, ProofFailed, ProofShared}[m.n(0, 2)]
+		c.Tried = &PoolTried{Pool: "kas", Trial: PoolTrial{Login: login.Digest(), Phase: phase, Canary: m.device()}}
 	case k < 68:
 		c.Avoided = &ChoicesAvoided{Devices: []DeviceAvoids{{Device: m.device(), Avoids: []market.Avoid{{Pool: "p"}, {Miner: "m"}}[:m.n(0, 2)]}}}
 	case k < 69:

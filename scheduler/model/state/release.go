@@ -38,6 +38,11 @@ func (s *State) hasRecord(d *Device) bool {
 	if d.Sim {
 		return false
 	}
+	for _, proof := range s.Proofs { // The order does not matter for a yes or no.
+		if proof.Trial.Phase == ProofFailed && proof.Trial.Canary == d.ID {
+			return true
+		}
+	}
 	_, changesModel := s.ModelReadingsWithout(d)
 	return changesModel || len(d.Readings) > 0 || len(d.Measured) > 0 || d.NotBefore > s.Wall
 }

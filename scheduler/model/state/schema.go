@@ -187,6 +187,9 @@ func (s *State) applyRaise(c SchemaRaised) Result {
 			s.setAgent(id, AgentUnreported)
 		}
 	}
+	if c.Keep && !s.Has(FeaturePoolProofs) && FeaturePoolProofs.In(c.To) {
+		s.passAllPools()
+	}
 	was4 := !s.Has(FeatureMeasuredDraw)
 	s.Schema = max(s.Schema, c.To)
 	if !s.Has(FeatureMeasuredDraw) {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -14,20 +15,30 @@ const maxSpares = 2
 // SparePools lists the pools that would replace the ordered one, the first choice first. Present failures do not
 // change the list, because a change of its slots restarts an ASIC.
 func (d Device) SparePools(set *config.Set) []workload.PoolName {
-	if d.KeepsPools(set) {
-		return nil
-	}
 	var spares []workload.PoolName
-	d.Avoids = []market.Avoid{{Pool: d.Work.Pool}}
-	for len(spares) < maxSpares {
-		next, _ := market.PoolOf(set, d.Pools(set), d.Work.Coin)
-		if next == "" {
+	for name := range d.rankedSpares(set) {
+		if spares = append(spares, name); len(spares) == maxSpares {
 			break
 		}
-		spares = append(spares, next)
-		d.Avoids = append(d.Avoids, market.Avoid{Pool: next})
 	}
 	return spares
+}
+
+// rankedSpares yields the pools of SparePools, and those for which no slot is left.
+func (d Device) rankedSpares(set *config.Set) iter.Seq[workload.PoolName] {
+	return func(yield func(workload.PoolName) bool) {
+		if d.KeepsPools(set) {
+			return
+		}
+		d.Avoids = []market.Avoid{{Pool: d.Work.Pool}}
+		for {
+			next, _ := market.PoolOf(set, d.Pools(set), d.Work.Coin)
+			if next == "" || !yield(next) {
+				return
+			}
+			d.Avoids = append(d.Avoids, market.Avoid{Pool: next})
+		}
+	}
 }
 
 // SpareAt returns the spare pool that has an address, or "" for the ordered pool and for a stranger.

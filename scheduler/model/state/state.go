@@ -46,6 +46,8 @@ type State struct {
 	Readings map[workload.ModelName]market.Readings `json:"readings,omitempty"`
 	// Warmups are the measured times from a start to a steady rate.
 	Warmups market.Warmups `json:"warmups,omitempty"`
+	// Proofs say which login of each pool is known to work. The map is replaced, never edited.
+	Proofs map[workload.PoolName]PoolProof `json:"proofs,omitempty"`
 	// PowerLimits holds the highest limit, in watts, that a GPU of each model has reported.
 	PowerLimits map[workload.ModelName]workload.BoardWatts `json:"power_limits,omitempty"`
 	// Shadow is the record of the second policy; replaced, never edited.

@@ -82,11 +82,12 @@ func (l Leader) measureDevices() rule {
 	}
 }
 
-// avoidFailures logs which pools and miners fail, and their return.
+// avoidFailures logs which pools and miners fail, their return, and the trials of new logins.
 func (l Leader) avoidFailures() rule {
 	var failover leader.Failover
+	var proofs leader.Proofs
 	return func(_ context.Context, v *state.View, now leader.Now) []state.Command {
-		return failover.Check(v, now, l.Nodes.HeardSample, l.Nodes.Probes)
+		return append(proofs.Check(v, now, l.Nodes), failover.Check(v, now, l.Nodes.HeardSample, l.Nodes.Probes)...)
 	}
 }
 

@@ -117,7 +117,7 @@ func (snap *Snapshot) Mismatch(d *state.Device, s workload.Sample) string {
 		return "" // Sluice expects nothing of it.
 	case d.Use.Kind == workload.Mining && !d.Watched():
 		switch {
-		case works && snap.isForeignPool(s.Pool) && !d.KeepsPools(snap.View.Policy):
+		case works && snap.isForeignPool(s.Pool) && !d.KeepsPools(snap.View.Policy) && snap.View.HoldOf(d, d.Work.Pool) == state.Hold{}:
 			return "hashes for another pool"
 		case d.Kind == workload.ASIC && !d.Sim && s.Hashrate == 0 && snap.Verdict(d, s).Faulty():
 			return "does not hash"

@@ -128,7 +128,7 @@ func TestDocumentBefore(t *testing.T) {
 
 // A new kind of command must declare whether it is audited.
 func TestEveryKindIsToldOrNobodys(t *testing.T) {
-	nobodys := []string{"Files", "Clone", "Quotes", "Devices", "Silent", "Lost", "Events", "Saved", "Plan", "Summed", "Raise", "Stored", "Priced", "Earned", "Shadow", "Targets", "Incidents", "Drew", "Handed", "Metered", "Turns", "Readings", "Avoided", "Unwatched", "Scaled", "Readiness", "Work"}
+	nobodys := []string{"Files", "Clone", "Quotes", "Devices", "Silent", "Lost", "Events", "Saved", "Plan", "Summed", "Raise", "Stored", "Priced", "Earned", "Shadow", "Targets", "Incidents", "Drew", "Handed", "Metered", "Turns", "Readings", "Avoided", "Tried", "Unwatched", "Scaled", "Readiness", "Work"}
 	for f := range reflect.TypeFor[state.Command]().Fields() {
 		if f.Type.Kind() != reflect.Pointer {
 			continue

@@ -38,6 +38,7 @@ const (
 const (
 	CrashLoop      Kind = "crash-loop"
 	PoolDown       Kind = "pool-down"
+	PoolUnproven   Kind = "pool-unproven"
 	MinerMissing   Kind = "miner-missing"
 	UnknownModel   Kind = "unknown-model"
 	LoginRefused   Kind = "login-refused"
@@ -76,7 +77,7 @@ const (
 
 // Kinds lists them all.
 var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnheard, BanUnenforced, PolicyStore, PolicyInvalid,
-	CrashLoop, PoolDown, MinerMissing, UnknownModel,
+	CrashLoop, PoolDown, PoolUnproven, MinerMissing, UnknownModel,
 	LoginRefused, RefusesOrders, Quarantined, Failing,
 	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, FailsJobs, Maintenance, TargetMissed, FeedLate, FeedUnreadable, ServerLost, BackupFailing,
 	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CheckFailing, CostUnusual, BudgetLow, ServiceDown, UpdateFailed, NodeCloned, NoDiskRoom,
@@ -229,6 +230,7 @@ func List(f Facts) []Incident {
 	l.findFailingChecks()
 	l.findPolicyFaults()
 	l.findUnenforcedBans()
+	l.findUnprovenPools()
 	l.findAvoided()      // first: a miner that is avoided needs no second incident
 	l.findDeviceFaults() // The later steps use its result for their prices.
 	l.findOverCap()

@@ -25,9 +25,9 @@ type Session struct {
 	Mirrors int
 	// Account is optional. A miner that is found working for it keeps its worker name.
 	Account string
-	// Yields is workload.Restraint.Yields.
-	Yields bool
-	Power  int64 // Power is the target in watts. Zero leaves it unchanged.
+	// Yields and Canary are those of workload.Restraint.
+	Yields, Canary bool
+	Power          int64 // Power is the target in watts. Zero leaves it unchanged.
 	// API is the loopback address at which the session serves statistics to the agent. Token
 	// authenticates those requests.
 	API, Token string
@@ -140,6 +140,9 @@ func (s *Session) apply(ctx context.Context, stats *statsCache) error {
 		case ctx.Err() != nil:
 			return nil // The session ended before the miner was up.
 		case err == nil:
+			if len(s.Pools) == 0 {
+				s.Miner.endTrial()
+			}
 			if !sleepMayCome {
 				s.Miner.MarkAwake()
 			}

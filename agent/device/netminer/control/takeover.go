@@ -15,6 +15,9 @@ const (
 // s.accepted for which pools the miner may then work.
 func (s *Session) poolsToWrite(ctx context.Context) ([]PoolSetting, error) {
 	m := s.Miner
+	if len(s.Pools) > 0 && !s.Canary {
+		m.forget(formerFact)
+	}
 	own, taken := m.replacedPools()
 	var found Settings
 	if s.Account != "" && (!taken || own.Kept) && len(s.Pools) > 0 {
@@ -33,8 +36,12 @@ func (s *Session) poolsToWrite(ctx context.Context) ([]PoolSetting, error) {
 	if s.adopts(found) {
 		m.Remember(adoptedFact, s.Pools[0].URL)
 		s.accepted = found.Pools
+	} else if s.Canary {
+		return s.accepted, m.saveSlots(ctx)
 	} else if len(s.Pools) > 0 {
 		return s.accepted, nil
+	} else if former := m.formerSlots(); len(former) > 0 {
+		return former, nil
 	}
 	if !taken {
 		m.Remember(poolsFact, savedPools{Kept: true})

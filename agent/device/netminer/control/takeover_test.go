@@ -153,3 +153,19 @@ func TestASleepThatComesLateIsStillSluices(t *testing.T) {
 		expect.Equal(b.T, "the session's error", end(), nil)
 	})
 }
+
+func TestACanaryGoesBackUnlessItsPoolsWereConfirmed(t *testing.T) {
+	minertest.EachFamily(t, func(b *minertest.Bench) {
+		b.Model.Meddle(stranger)
+		steerFor(b, control.Session{Pools: minertest.OurPools[1:], Canary: true})()
+		steerFor(b, control.Session{Pools: minertest.OurPools, Canary: true})()
+		end := steerFor(b, control.Session{})
+		b.WantMining(stranger.URL)
+		expect.Equal(b.T, "user after two failed trials", firstUser(b), stranger.User)
+		end()
+		steerFor(b, control.Session{Pools: minertest.OurPools, Canary: true})()
+		steerFor(b, control.Session{Pools: minertest.OurPools})()
+		defer steerFor(b, control.Session{})()
+		b.WantMining(minertest.OurPools[0].URL)
+	})
+}

@@ -10,7 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// noteReplacedEndpoints warns if working miners lose every address that is known to work. A typo would stop them all.
+// noteReplacedEndpoints warns if working miners lose every address that is known to work, and no trial
+// comes first. A typo would stop them all.
 func (c *Change) noteReplacedEndpoints(v *state.View, d config.Document) {
 	if d.Pool == nil || len(d.Pool.Endpoints) == 0 {
 		return
@@ -22,7 +23,8 @@ func (c *Change) noteReplacedEndpoints(v *state.View, d config.Document) {
 	}
 	var miners int
 	for _, device := range v.Devices.All() {
-		if !device.Sim && device.Assigned.Kind == workload.Mining && device.Work.Pool == name {
+		tried := v.NeedsProof(name) && v.CanProve(&device)
+		if !tried && !device.Sim && device.Assigned.Kind == workload.Mining && device.Work.Pool == name {
 			miners++
 		}
 	}

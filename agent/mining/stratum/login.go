@@ -1,0 +1,40 @@
+package stratum
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// deniedError marks a pool's refusal of a user.
+type deniedError struct{ error }
+
+func (e deniedError) Unwrap() error { return e.error }
+
+// TryLogin logs in as a worker of a wallet, at the first endpoint that takes a connection. Only a plain refusal of that
+// user counts against the login: the miner may know a protocol or a certificate that this package does not.
+func TryLogin(ctx context.Context, login workload.Login, worker string) (workload.LoginAnswer, error) {
+	var unreachable error
+	for _, address := range login.Endpoints {
+		if err := ProbeEndpoint(ctx, address); err != nil {
+			unreachable = cmp.Or(unreachable, err)
+			continue
+		}
+		endpoint, err := ParseEndpoint(address)
+		if err == nil {
+			password := cmp.Or(login.Password, "x") // Miners send this one by default.
+			_, err = Check(ctx, CheckConfig{Endpoint: endpoint, User: login.Wallet + "." + worker, Password: password, Samples: 1, Limit: probeTimeout})
+		}
+		if !errors.As(err, new(deniedError)) {
+			return workload.LoginAccepted, nil
+		}
+		if login.Password != "" { // A pool may repeat it in its answer.
+			err = errors.New(strings.ReplaceAll(err.Error(), login.Password, workload.Masked))
+		}
+		return workload.LoginDenied, err
+	}
+	return workload.LoginUnreachable, unreachable
+}

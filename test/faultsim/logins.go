@@ -1,0 +1,46 @@
+package faultsim
+
+import (
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/mining"
+)
+
+// Pools deny the first of these accounts. They let the second log in, and give it no work.
+const unknownAccount, closedAccount = "unknown-account", "closed-account"
+
+// mistypedEndpoint takes no connection.
+const mistypedEndpoint = "stratum+tcp://tpyo.example:3333"
+
+// givesWork reports whether a miner with this order gets work from its pool.
+func (w *world) givesWork(order *workload.MineOrder) bool {
+	pool := w.pools[order.Pool]
+	return !pool.dead && !pool.mute && !mistyped(order)
+}
+
+func mistyped(order *workload.MineOrder) bool {
+	return order.Wallet == unknownAccount || order.Wallet == closedAccount || order.Endpoints[0] == mistypedEndpoint
+}
+
+// tryLogins stands for the agent's logins, and runs its real watch of the shares.
+func (n *node) tryLogins(samples []workload.Sample) (results []workload.ProbeResult) {
+	before := n.logins
+	n.logins = nil
+	if n.plan == nil || len(n.plan.Logins) == 0 {
+		return nil
+	}
+	n.logins = map[string]mining.ShareWatch{}
+	for _, login := range n.plan.Logins {
+		watch := before[login.Digest()]
+		watch.Login = login
+		watch.Observe(samples, n.control.State.MiningOrders())
+		n.logins[login.Digest()] = watch
+		result := workload.ProbeResult{Login: login.Digest(), Answer: workload.LoginAccepted, Shares: watch.Stage}
+		if n.blind || n.w.pools[login.Pool].dead || login.Endpoints[0] == mistypedEndpoint {
+			result.Answer, result.Error = workload.LoginUnreachable, "connection refused"
+		} else if login.Wallet == unknownAccount {
+			result.Answer, result.Error = workload.LoginDenied, "unauthorized worker"
+		}
+		results = append(results, result)
+	}
+	return results
+}
