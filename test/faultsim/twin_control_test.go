@@ -179,3 +179,13 @@ func TestACapOrdersOnlyAsManySilentMachinesToRestAsItNeeds(t *testing.T) {
 	}
 	expect.Equal(t, "orders", orders, []workload.UseKind{workload.Parked, workload.Mining, workload.Mining})
 }
+
+func TestAHashingMachineTakesNoTurnFromWatchToPower(t *testing.T) {
+	const site = "{kind: Site, name: north, zone: UTC, tariff: flat, power: {ramp: 1kW/min}, control: "
+	h := runningHall(t, twoASICs(false), site+"watch}")
+	h.write(site + "power}")
+	h.playFor(10 * time.Second)
+	for _, m := range h.asics.machines {
+		expect.Equal(t, "use", m.record().Use.Kind, workload.Mining)
+	}
+}

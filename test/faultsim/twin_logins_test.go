@@ -48,6 +48,13 @@ func (h miningHall) mistypes(_ *machine, part span) {
 
 var smallHall = hallSpec{asics: stockASIC.times(4), gpus: 3, power: 0.04, spares: true}
 
+// measuredHall returns a small hall whose takeover is over, and whose warm-ups are known.
+func measuredHall(t *testing.T) miningHall {
+	h := runningHall(t, smallHall)
+	h.playUntil(12 * time.Minute)
+	return h
+}
+
 // countStarts returns a function that lists the further starts of each machine that has had any.
 func countStarts(machines []*machine) func() []int {
 	var before []int
@@ -74,7 +81,7 @@ func (h miningHall) wantAllAtWork(when string, incidents ...incident.Kind) {
 
 func TestATypoDisturbsAtMostOneDevice(t *testing.T) {
 	for _, typo := range typos {
-		h := runningHall(t, smallHall)
+		h := measuredHall(t)
 		starts := countStarts(h.machines())
 		h.write(typo.wrong)
 		h.playFor(15 * time.Minute)
@@ -108,7 +115,7 @@ func TestANewLoginCostsEachMachineOneStart(t *testing.T) {
 		{"btc", "another"}:      func(h miningHall) { h.write(walletAt("BTC", "another")) },
 		{"btc-new", "practice"}: func(h miningHall) { h.addPool("btc-new", "BTC", 0) },
 	} {
-		h := runningHall(t, smallHall)
+		h := measuredHall(t)
 		starts := countStarts(h.asics.machines)
 		change(h)
 		h.playFor(2 * time.Minute)
@@ -126,7 +133,7 @@ func TestANewLoginCostsEachMachineOneStart(t *testing.T) {
 
 func TestAFailedTrialIsRepeatedLaterOrOnRequest(t *testing.T) {
 	for _, released := range []bool{true, false} {
-		h := runningHall(t, smallHall)
+		h := measuredHall(t)
 		h.write(walletAt("BTC", "another"))
 		canary, last := h.asics.machines[0], h.asics.machines[3]
 		h.set(&canary.offline, h.next(10*time.Minute))
@@ -136,5 +143,15 @@ func TestAFailedTrialIsRepeatedLaterOrOnRequest(t *testing.T) {
 			h.do(state.Command{Release: &state.DeviceReleased{Device: canary.device.ID}})
 		}
 		h.await("all have the new account", valueIf(released, 5*time.Minute, time.Hour), func() bool { return last.order().Wallet == "another" })
+	}
+}
+
+func TestASlowStartFailsNoTakeover(t *testing.T) {
+	slow := stockASIC
+	slow.warmUp, slow.bootsWithoutPool = 11*time.Minute, true
+	h := runningHall(t, hallSpec{asics: slow.times(2), power: 0.04})
+	h.playUntil(24 * time.Minute)
+	for _, m := range h.asics.machines {
+		expect.Equal(t, "starts, account and work", []any{m.starts, m.order().Wallet, m.hashes()}, []any{1, "practice", true})
 	}
 }

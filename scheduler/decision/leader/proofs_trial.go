@@ -185,8 +185,6 @@ func (t *trial) failure(canary *state.Device, shares workload.ShareStage) string
 	}
 	ran := t.now.Sub(cmp.Or(t.started, t.now))
 	timeout := startTimeout(t.view, canary) << min(t.Failures, 1) // The first failure may have been a slow start.
-	s, _ := t.reports.HeardSample(canary.ID)
-	mayBoot := remote(canary) && !s.NoPool && s.Hashrate <= 0
 	f := canary.Failed
 	switch {
 	case !slices.ContainsFunc(t.ordered, t.isHeld):
@@ -197,12 +195,22 @@ func (t *trial) failure(canary *state.Device, shares workload.ShareStage) string
 		return fmt.Sprintf("%s failed while it tried the pool", canary.ID)
 	case shares == workload.SharesRejected:
 		return fmt.Sprintf("it rejected every share of %s", canary.ID)
-	case shares == workload.SharesStarting && ran >= timeout && !mayBoot:
+	case shares == workload.SharesStarting && ran >= timeout && !t.mayBoot(canary):
 		return fmt.Sprintf("%s got no work from it in %s", canary.ID, timeout)
 	case ran >= timeout+shareTimeout:
 		return fmt.Sprintf("it accepted no share of %s in %s", canary.ID, timeout+shareTimeout)
 	}
 	return ""
+}
+
+// mayBoot reports whether an ASIC may only be slow to start. Some firmware reports no pool until it hashes, so that
+// word does not outweigh the node's login while the model's warm-up is a guess.
+func (t *trial) mayBoot(canary *state.Device) bool {
+	s, _ := t.reports.HeardSample(canary.ID)
+	key := t.view.Rate(t.view.Policy, canary).WarmupKey(canary.Work.Coin, canary.Work.Miner)
+	_, measured := t.view.Warmups.Find(key)
+	lacksPool := s.NoPool && (measured || t.result().Answer != workload.LoginAccepted)
+	return remote(canary) && s.Hashrate <= 0 && !lacksPool
 }
 
 // afterFailure tries again when a person releases the canary, or when the cause may have gone.
