@@ -197,6 +197,11 @@ func (as *excluded) setAsideGangs() {
 		}
 		if why, ends := as.endOf(e); ends {
 			as.ends[id] = why
+			for _, dev := range a.Devices {
+				if as.leftToForeign(dev) {
+					as.fixed[dev], as.mates[dev] = why, true
+				}
+			}
 			continue
 		}
 		why, aside := as.standsAside(e)

@@ -36,3 +36,12 @@ func (b *Board) parkForeign(p *state.Plan) {
 		})
 	})
 }
+
+// leftToForeign reports whether the round would offer an ending job's GPU, though a foreign process keeps it. A start
+// that counted on it would be dropped, and its victims stopped in vain.
+func (as *excluded) leftToForeign(id workload.DeviceID) bool {
+	_, forced := as.forced[id]
+	_, fixed := as.fixed[id]
+	d := as.View.Devices.At(id)
+	return !forced && !fixed && worksBesideForeign(d) && !as.View.UsedByGuest(&d)
+}

@@ -90,3 +90,16 @@ func TestNoOrdinaryJobStartsBesideAGuest(t *testing.T) {
 	w.composed().parkForeign(&p)
 	expect.Equal(t, "starts", len(p.Starts), 0)
 }
+
+func TestNoJobStopsForAGangThatNeedsAnOccupiedGPU(t *testing.T) {
+	w := worldOfG1(t, 2)
+	ends := w.submit("ends", 1, "20", limit(10*time.Minute))
+	w.submit("cheap", 1, "0.5")
+	w.run()
+	w.judge(w.s.Jobs.At(ends).Attempts[0].Devices[0], stray)
+	w.submit("wide", 2, "9")
+	w.run()
+	w.pass(11 * time.Minute)
+	w.run()
+	expect.Equal(t, "the cheap job's first attempt", w.s.Jobs.At(2).Attempts[0].Phase, workload.Running)
+}
