@@ -136,6 +136,7 @@ func TestAFailedTrialIsRepeatedLaterOrOnRequest(t *testing.T) {
 		h := measuredHall(t)
 		h.write(walletAt("BTC", "another"))
 		canary, last := h.asics.machines[0], h.asics.machines[3]
+		h.await("the canary restarts", time.Minute, canary.warming)
 		h.set(&canary.offline, h.next(10*time.Minute))
 		h.playFor(20 * time.Minute)
 		h.wantAllAtWork("after the failure", incident.PoolUnproven)

@@ -137,8 +137,9 @@ func (t *trial) afterLogin(canary *state.Device, result workload.ProbeResult, al
 		return r.Pool != "" && r.Error == ""
 	})
 	failed := result.Answer == workload.LoginDenied || (result.Answer == workload.LoginUnreachable && reachesPools)
+	awaitsProbes := result.Answer == workload.LoginUnreachable && !failed && t.now.Sub(t.Since) < unreachableAfter
 	switch {
-	case result.Answer == "":
+	case result.Answer == "", awaitsProbes:
 		return t.PoolTrial
 	case failed && (len(t.spareOf) > 0 || slices.ContainsFunc(t.ordered, t.isHeld)):
 		return t.enter(state.ProofFailed, canary, fmt.Sprintf("%s cannot log in: %s", canary.Node, result.Error))

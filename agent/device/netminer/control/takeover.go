@@ -20,7 +20,7 @@ func (s *Session) poolsToWrite(ctx context.Context) ([]PoolSetting, error) {
 	}
 	own, taken := m.replacedPools()
 	var found Settings
-	if s.Account != "" && (!taken || own.Kept) && len(s.Pools) > 0 {
+	if s.Account != "" && (!taken || own.Kept) {
 		var err error
 		if found, err = m.currentSettings(ctx); err != nil {
 			return nil, err
@@ -96,7 +96,7 @@ func (s *Session) namedPools() []PoolSetting {
 // adopts reports whether a miner is awake and has the ordered pool first, so that new slots are not worth a restart.
 // It gets them at its next wake.
 func (s *Session) adopts(found Settings) bool {
-	if len(found.Pools) == 0 || (found.Asleep != nil && *found.Asleep) {
+	if len(s.Pools) == 0 || len(found.Pools) == 0 || (found.Asleep != nil && *found.Asleep) {
 		return false
 	}
 	unordered := func(p PoolSetting) bool {

@@ -169,3 +169,12 @@ func TestACanaryGoesBackUnlessItsPoolsWereConfirmed(t *testing.T) {
 		b.WantMining(minertest.OurPools[0].URL)
 	})
 }
+
+func TestAMachineThatWaitedForATrialKeepsItsName(t *testing.T) {
+	minertest.EachFamily(t, func(b *minertest.Bench) {
+		b.Model.Meddle(control.PoolSetting{URL: minertest.OurPools[0].URL, User: "w.own"})
+		steerFor(b, control.Session{Account: "w"})()
+		defer steerFor(b, control.Session{Pools: []control.PoolSetting{stranger}, Account: "other"})()
+		expect.Equal(b.T, "user at the next account", firstUser(b), "other.own")
+	})
+}
