@@ -108,7 +108,8 @@ func (mm *Manager) PollLoop(ctx context.Context) {
 		mm.Call(ctx, func() {
 			for _, id := range mm.State().RunIDs() {
 				run, stored := mm.State().Runs[id], mm.Workers.Meta(id)
-				if run.PID < 0 && (run.Devices[0].Slot()+round)%pilotedPolls != 0 {
+				canary := run.Mine != nil && run.Mine.Canary // A whole hall awaits its first share.
+				if run.PID < 0 && !canary && (run.Devices[0].Slot()+round)%pilotedPolls != 0 {
 					continue
 				}
 				if run.Kind != workload.Mining || run.Phase != reconcile.RunRunning || stored == nil || stored.Port == 0 {

@@ -17,9 +17,6 @@ func (m *Miner) Refresh(ctx context.Context, before *parse.Report, allowed, with
 	}
 	if withPools && queries[0][0] != '/' { // HTTP pages include the pools anyway.
 		queries = append(slices.Clip(queries), "pools")
-		if !slices.Contains(queries, "summary") { // It counts the shares, which must be as fresh as their pool.
-			queries = append(queries, "summary")
-		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 	defer cancel()
