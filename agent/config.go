@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/fill"
 	"github.com/sluice-project/sluice/agent/guest"
 	"github.com/sluice-project/sluice/agent/parts/maintenance"
 	"github.com/sluice-project/sluice/agent/parts/occupancy"
@@ -68,6 +69,8 @@ type Config struct {
 	Maintenance maintenance.Commands
 	// Guest is the scheduler to which the node may be lent. Without a kind, the node is never lent.
 	Guest guest.Config
+	// Fill is the scheduler that owns the node, whose idle GPUs mine. It excludes Guest.
+	Fill fill.Config
 	// Available is what of isolation works here; nil has it tried out.
 	Available *shim.Available
 

@@ -42,6 +42,7 @@ func Command(a *command.App) *cobra.Command {
 	var reach MinerFlags
 	var hotGPU, hotASIC int64
 	var power nodePowerFlags
+	var filling fillFlags
 	host, _ := os.Hostname()
 	cmd := &cobra.Command{
 		Use: "agent", Short: "Run the agent of one node", Args: cobra.NoArgs,
@@ -78,6 +79,9 @@ func Command(a *command.App) *cobra.Command {
 			}
 			if conf.Shares, err = device.ParseDivision(shares); err != nil {
 				return cli.Usagef("--gpu-shares: %v", err)
+			}
+			if err := filling.apply(&conf); err != nil {
+				return err
 			}
 			ports, err := ParsePorts(serialPorts)
 			if err != nil {
@@ -139,6 +143,7 @@ func Command(a *command.App) *cobra.Command {
 	command.DurationVar(f, &conf.CleanupTimeout, "cleanup-timeout", occupancy.DefaultCleanupTimeout,
 		"how long work waits for a GPU's memory or driver before it goes elsewhere")
 	f.StringSliceVar(&conf.IgnorePrograms, "ignore-programs", nil, "names of programs that keep no miner or job off a GPU, such as firefox,obs")
+	filling.add(f)
 	addGuestFlags(f, &conf.Guest)
 	addGuestDaemonFlags(f, &conf.Guest)
 	logs.Add(f)
