@@ -17,7 +17,7 @@ import (
 )
 
 // scripted is a tool that answers by a word of its arguments, and notes the calls that it has no answer for.
-func scripted(answers map[string]string, calls *[]string) tool {
+func scripted(answers map[string]string, calls *[]string) Tool {
 	return func(_ context.Context, input string, args ...string) ([]byte, error) {
 		line := strings.Join(args, " ")
 		for word, answer := range answers { // No test has two words that match one call.

@@ -28,7 +28,7 @@ const podMemory = 10 * time.Minute
 // kubernetes speaks to the API server through kubectl.
 type kubernetes struct {
 	name    string
-	kubectl tool
+	kubectl Tool
 	// proc and allocations are the paths of /proc and of the kubelet's record of devices.
 	proc, allocations string
 
@@ -40,7 +40,7 @@ type kubernetes struct {
 }
 
 func newKubernetes(c Config, cache string) (*kubernetes, error) {
-	kubectl, err := findTool("kubectl", "KUBECONFIG="+c.File, "HOME="+cache)
+	kubectl, err := FindTool("kubectl", "KUBECONFIG="+c.File, "HOME="+cache)
 	return &kubernetes{name: c.Node, kubectl: kubectl, proc: "/proc", allocations: kubeletAllocations, seen: map[string]time.Time{}}, err
 }
 

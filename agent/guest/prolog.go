@@ -29,9 +29,12 @@ var (
 	yieldCommand  = regexp.MustCompile(`(?m)^[^#\n]*[ \t]agent[ \t]+yield\b`)
 )
 
-// PrologYields implements prologChecker. Slurm allows a pattern, and several Prologs.
-func (s *slurm) PrologYields(ctx context.Context) (bool, error) {
-	out, err := s.scontrol(ctx, "", "show", "config")
+// PrologYields implements prologChecker.
+func (s *slurm) PrologYields(ctx context.Context) (bool, error) { return PrologYields(ctx, s.scontrol) }
+
+// PrologYields reports whether Slurm's Prolog makes miners yield. Slurm allows a pattern, and several Prologs.
+func PrologYields(ctx context.Context, scontrol Tool) (bool, error) {
+	out, err := scontrol(ctx, "", "show", "config")
 	for _, m := range prologSetting.FindAllStringSubmatch(string(out), -1) {
 		scripts, _ := filepath.Glob(m[1]) // A bad pattern matches nothing.
 		if slices.ContainsFunc(scripts, callsYield) {

@@ -24,7 +24,7 @@ const reservationPrefix = "sluice-"
 // slurm speaks to slurmctld through Slurm's clients.
 type slurm struct {
 	name                      string
-	scontrol, squeue, scancel tool
+	scontrol, squeue, scancel Tool
 
 	mu   sync.Mutex
 	node *slurmNode // It is the node as last read.
@@ -37,13 +37,13 @@ func newSlurm(c Config) (*slurm, error) {
 	}
 	s := &slurm{name: c.Node}
 	var err error
-	if s.scontrol, err = findTool("scontrol", env...); err != nil {
+	if s.scontrol, err = FindTool("scontrol", env...); err != nil {
 		return nil, err
 	}
-	if s.squeue, err = findTool("squeue", env...); err != nil {
+	if s.squeue, err = FindTool("squeue", env...); err != nil {
 		return nil, err
 	}
-	s.scancel, err = findTool("scancel", env...)
+	s.scancel, err = FindTool("scancel", env...)
 	return s, err
 }
 
@@ -63,7 +63,8 @@ var (
 	nodeReason = regexp.MustCompile(`(?m)^\s*Reason=(.*?)(?: \[[^\[]*\])?$`)
 )
 
-func parseFields(text string) map[string]string {
+// SlurmFields reads the pairs KEY=VALUE that scontrol prints.
+func SlurmFields(text string) map[string]string {
 	fields := map[string]string{}
 	for _, m := range slices.Backward(nodeField.FindAllStringSubmatch(text, -1)) { // Free text comes last, and must not win.
 		fields[m[1]] = m[2]
@@ -72,7 +73,7 @@ func parseFields(text string) map[string]string {
 }
 
 func parseNode(text string) (*slurmNode, error) {
-	fields := parseFields(text)
+	fields := SlurmFields(text)
 	if fields["State"] == "" {
 		return nil, errors.New("scontrol shows no state of the node")
 	}
@@ -106,8 +107,8 @@ func (n *slurmNode) outdated() bool { return n.is("DRAIN") && strings.HasPrefix(
 // noteReservations reads what `scontrol --oneliner show reservation` prints.
 func (n *slurmNode) noteReservations(text, name string) {
 	for line := range strings.Lines(text) {
-		r := parseFields(line)
-		holds := r["State"] == "ACTIVE" && listsHost(r["Nodes"], name)
+		r := SlurmFields(line)
+		holds := r["State"] == "ACTIVE" && ListsHost(r["Nodes"], name)
 		switch {
 		case r["ReservationName"] == reservationPrefix+name:
 			n.reserved, n.closed = true, holds

@@ -152,7 +152,7 @@ func (n *slurmNode) admits(j slurmJob, name string) bool {
 			return false
 		}
 	}
-	if listsHost(j.excluded, name) || (j.required != "" && !listsHost(j.required, name)) {
+	if ListsHost(j.excluded, name) || (j.required != "" && !ListsHost(j.required, name)) {
 		return false
 	}
 	return n.hasFeatures(j.features) && slices.ContainsFunc(j.partitions, func(p string) bool { return slices.Contains(n.partitions, p) })
@@ -170,8 +170,8 @@ func (n *slurmNode) hasFeatures(constraint string) bool {
 
 var hostPattern = regexp.MustCompile(`([^,\[]*)(?:\[([^\]]*)\]([^,]*))?`)
 
-// listsHost reports whether a list such as gpu[01-04,07],login has a name.
-func listsHost(list, name string) bool {
+// ListsHost reports whether a list such as gpu[01-04,07],login has a name.
+func ListsHost(list, name string) bool {
 	for _, m := range hostPattern.FindAllStringSubmatch(list, -1) {
 		digits, begins := strings.CutPrefix(name, m[1])
 		digits, ends := strings.CutSuffix(digits, m[3])

@@ -82,7 +82,7 @@ func TestSlurmNamesItsProcesses(t *testing.T) {
 
 func TestHostLists(t *testing.T) {
 	for list, want := range map[string]bool{"gpu[07-09]": true, "gpu[01-07]": true, "gpu[01-06]": false, "gpu[08-09]": false, "gpu[07]b": false, "x[gpu07]": false} {
-		expect.Equal(t, list, listsHost(list, "gpu07"), want)
+		expect.Equal(t, list, ListsHost(list, "gpu07"), want)
 	}
 }
 

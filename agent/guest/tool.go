@@ -18,12 +18,12 @@ import (
 // callTimeout bounds one call of a guest's tool.
 const callTimeout = 10 * time.Second
 
-// tool runs a program with some input, and returns its standard output.
-type tool func(ctx context.Context, input string, args ...string) ([]byte, error)
+// Tool runs a program with some input, and returns its standard output.
+type Tool func(ctx context.Context, input string, args ...string) ([]byte, error)
 
-// findTool looks for a guest's program in PATH. It passes over Sluice's own Slurm tools, which have the
+// FindTool looks for a guest's program in PATH. It passes over Sluice's own Slurm tools, which have the
 // same names.
-func findTool(name string, env ...string) (tool, error) {
+func FindTool(name string, env ...string) (Tool, error) {
 	for _, dir := range filepath.SplitList(os.Getenv("PATH")) {
 		path, err := exec.LookPath(filepath.Join(dir, name))
 		if err != nil || !filepath.IsAbs(path) {

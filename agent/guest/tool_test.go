@@ -54,7 +54,7 @@ func TestAFailedToolSaysWhy(t *testing.T) {
 }
 
 // failingAt makes a tool fail the calls that contain a text.
-func failingAt(text string, next tool) tool {
+func failingAt(text string, next Tool) Tool {
 	return func(ctx context.Context, input string, args ...string) ([]byte, error) {
 		if strings.Contains(strings.Join(args, " "), text) {
 			return nil, errSilent
