@@ -1045,6 +1045,8 @@ type Device struct {
 	Partitioned   bool                   `protobuf:"varint,72,opt,name=partitioned,proto3" json:"partitioned,omitempty"`                      // a GPU whose MIG instances work in its place
 	Card          *Card                  `protobuf:"bytes,73,opt,name=card,proto3" json:"card,omitempty"`                                     // absent if not known
 	PowerLimitW   int64                  `protobuf:"varint,74,opt,name=power_limit_w,json=powerLimitW,proto3" json:"power_limit_w,omitempty"` // of a GPU without a cap from Sluice; 0 = not known
+	FillOwner     string                 `protobuf:"bytes,100,opt,name=fill_owner,json=fillOwner,proto3" json:"fill_owner,omitempty"`         // kubernetes | slurm, if that scheduler owns the GPU
+	FillWork      string                 `protobuf:"bytes,101,opt,name=fill_work,json=fillWork,proto3" json:"fill_work,omitempty"`            // the owner's pods or jobs on it; empty = not allocated
 	NodeDraw      *NodeDraw              `protobuf:"bytes,90,opt,name=node_draw,json=nodeDraw,proto3" json:"node_draw,omitempty"`             // absent unless the node states or measures its own draw
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1218,6 +1220,20 @@ func (x *Device) GetPowerLimitW() int64 {
 		return x.PowerLimitW
 	}
 	return 0
+}
+
+func (x *Device) GetFillOwner() string {
+	if x != nil {
+		return x.FillOwner
+	}
+	return ""
+}
+
+func (x *Device) GetFillWork() string {
+	if x != nil {
+		return x.FillWork
+	}
+	return ""
 }
 
 func (x *Device) GetNodeDraw() *NodeDraw {
@@ -1942,6 +1958,7 @@ type WorkSpan struct {
 	Epoch         uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`         // of the workload that ran; 0 = none did
 	Hashrate      int64                  `protobuf:"zigzag64,4,opt,name=hashrate,proto3" json:"hashrate,omitempty"` // mean for the ordered pool, milli-hashes/s
 	Watts         int64                  `protobuf:"zigzag64,5,opt,name=watts,proto3" json:"watts,omitempty"`       // mean at the board
+	Allocated     bool                   `protobuf:"varint,6,opt,name=allocated,proto3" json:"allocated,omitempty"` // the owner of a filled node had the device
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2009,6 +2026,13 @@ func (x *WorkSpan) GetWatts() int64 {
 		return x.Watts
 	}
 	return 0
+}
+
+func (x *WorkSpan) GetAllocated() bool {
+	if x != nil {
+		return x.Allocated
+	}
+	return false
 }
 
 // Benchmark is what a device has been seen to do, by work that pools accepted.
@@ -3788,7 +3812,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\fown_accounts\x18\x01 \x01(\bR\vownAccounts\x12#\n" +
 	"\rpid_namespace\x18\x02 \x01(\bR\fpidNamespace\x12'\n" +
 	"\x0fmount_namespace\x18\x03 \x01(\bR\x0emountNamespace\x12%\n" +
-	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\xcc\x04\n" +
+	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\x88\x05\n" +
 	"\x06Device\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12\x12\n" +
@@ -3809,7 +3833,10 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\talgorithm\x18G \x01(\tR\talgorithm\x12 \n" +
 	"\vpartitioned\x18H \x01(\bR\vpartitioned\x12#\n" +
 	"\x04card\x18I \x01(\v2\x0f.sluice.v1.CardR\x04card\x12\"\n" +
-	"\rpower_limit_w\x18J \x01(\x03R\vpowerLimitW\x120\n" +
+	"\rpower_limit_w\x18J \x01(\x03R\vpowerLimitW\x12\x1d\n" +
+	"\n" +
+	"fill_owner\x18d \x01(\tR\tfillOwner\x12\x1b\n" +
+	"\tfill_work\x18e \x01(\tR\bfillWork\x120\n" +
 	"\tnode_draw\x18Z \x01(\v2\x13.sluice.v1.NodeDrawR\bnodeDraw\"H\n" +
 	"\bNodeDraw\x12\x1d\n" +
 	"\n" +
@@ -3870,13 +3897,14 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"DeviceWork\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12)\n" +
-	"\x05spans\x18\x02 \x03(\v2\x13.sluice.v1.WorkSpanR\x05spans\"\x80\x01\n" +
+	"\x05spans\x18\x02 \x03(\v2\x13.sluice.v1.WorkSpanR\x05spans\"\x9e\x01\n" +
 	"\bWorkSpan\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
 	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x1a\n" +
 	"\bhashrate\x18\x04 \x01(\x12R\bhashrate\x12\x14\n" +
-	"\x05watts\x18\x05 \x01(\x12R\x05watts\"\xc4\x03\n" +
+	"\x05watts\x18\x05 \x01(\x12R\x05watts\x12\x1c\n" +
+	"\tallocated\x18\x06 \x01(\bR\tallocated\"\xc4\x03\n" +
 	"\tBenchmark\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12\x16\n" +
