@@ -96,6 +96,7 @@ type Device struct {
 	Pace PPM `json:"pace,omitempty" since:"11"`
 	// Foreign names the others who use the device or have claimed it.
 	Foreign string `json:"foreign,omitempty"`
+	Fill    Fill   `json:"fill,omitzero" since:"15"`
 	// Defies is set where it works, or may, against orders.
 	Defies Defiance `json:"defies,omitzero"`
 	// Seat is where it stands, if its node reaches it over a network.
@@ -131,7 +132,7 @@ type Seat struct {
 func (d Device) HasInstances() bool { return d.Partitioned || releasedPartitioned(d.Note) }
 
 // Trainable reports whether a training job can run on the device at all.
-func (d Device) Trainable() bool { return d.Kind == GPU }
+func (d Device) Trainable() bool { return d.Kind == GPU && !d.Filled() }
 
 // Sample is one measurement of a device. Negative means not known: unknown
 // stays unknown and never becomes zero.

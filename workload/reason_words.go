@@ -146,6 +146,7 @@ var words = map[Code]wording{
 	},
 	CodeNoModel: {
 		lead: []string{
+			"The GPUs that fit it belong to {guest}, and Sluice only mines there.",
 			"The cluster has no {asks for} with {memory} at site {at site}.",
 			"The cluster has no {asks for} with {memory}.",
 			"The cluster has no {asks for} at site {at site}.",
@@ -331,7 +332,12 @@ var words = map[Code]wording{
 		"The device has a fault.",
 	}},
 	CodeWatched: {lead: []string{"Sluice only watches the machine: {note}.", "Sluice only watches the machine."}},
-	CodeForeign: {lead: []string{"A process that Sluice did not start uses the device: {by}.", "A process that Sluice did not start uses the device."}},
+	CodeForeign: {lead: []string{
+		"Its node belongs to {guest}, and miners stay away: {by}.",
+		"Its node belongs to {guest}, and Sluice only mines there.",
+		"A process that Sluice did not start uses the device: {by}.",
+		"A process that Sluice did not start uses the device.",
+	}},
 
 	CodePoolDown:     {lead: []string{"Pool {pool} gives no work.", "Its pool gives no work."}},
 	CodeMinerMissing: {lead: []string{"Miner {miner} is not installed.", "Its miner is not installed."}},

@@ -7,6 +7,8 @@ type WorkSpan struct {
 	To   Instant `json:"to"`
 	// Epoch is that of the workload that ran. It is 0 if none did.
 	Epoch Epoch `json:"epoch,omitempty"`
+	// Allocated says that the owner of a filled node had the device.
+	Allocated bool `json:"allocated,omitempty" since:"15"`
 	// Hashrate is the mean for the ordered pool, in milli-hashes/s and before fees.
 	Hashrate int64 `json:"hashrate,omitempty"`
 	// Watts is the mean draw at the board.

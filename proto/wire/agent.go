@@ -12,7 +12,7 @@ func DeviceToProto(d workload.Device) *pb.Device {
 	return &pb.Device{Id: string(d.ID), Uuid: d.UUID, Kind: string(d.Kind), Model: string(d.Model), Memory: d.Memory, Driver: d.Driver, Sim: d.Sim,
 		Health: string(d.Health), Note: d.Note, Code: d.Code, PacePpm: int64(d.Pace), Foreign: d.Foreign, Island: d.Island, Defies: defianceToProto(d.Defies), Seat: seatToProto(d.Seat),
 		Version: d.Version, Algorithm: d.Algorithm, Partitioned: d.Partitioned, Card: CardToProto(d.Card), NodeDraw: nodeDrawToProto(d.NodeDraw),
-		PowerLimitW: int64(d.PowerLimit)}
+		PowerLimitW: int64(d.PowerLimit), FillOwner: string(d.Fill.Owner), FillWork: d.Fill.Work}
 }
 
 // DeviceFromProto converts a device. What it holds is as trustworthy as the
@@ -22,7 +22,16 @@ func DeviceFromProto(d *pb.Device) workload.Device {
 		Memory: d.GetMemory(), Driver: d.GetDriver(), Sim: d.GetSim(), Health: workload.Health(d.GetHealth()), Note: d.GetNote(), Code: d.GetCode(), Pace: paceFromProto(d.GetPacePpm()), Foreign: d.GetForeign(), Island: d.GetIsland(),
 		Defies: defianceFromProto(d.GetDefies()), Seat: seatFromProto(d.GetSeat()),
 		Version: clip(d.GetVersion()), Algorithm: clip(d.GetAlgorithm()), Partitioned: d.GetPartitioned(), Card: cardFromProto(d.GetCard()), NodeDraw: nodeDrawFromProto(d.GetNodeDraw()),
-		PowerLimit: powerLimitFromProto(d.GetPowerLimitW())}
+		PowerLimit: powerLimitFromProto(d.GetPowerLimitW()), Fill: fillFromProto(d)}
+}
+
+// fillFromProto accepts only the known owners, because an owner names the tenant that pays.
+func fillFromProto(d *pb.Device) workload.Fill {
+	owner := workload.Guest(d.GetFillOwner())
+	if owner != workload.GuestKubernetes && owner != workload.GuestSlurm {
+		return workload.Fill{}
+	}
+	return workload.Fill{Owner: owner, Work: clip(d.GetFillWork())}
 }
 
 // powerLimitFromProto treats a limit that no GPU has as unknown.

@@ -50,7 +50,7 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 	defer done()
 	r := o.core.WhatIf.Round(v, func(decided *state.View) bool {
 		was, ok := decided.Devices.Get(d.ID)
-		return ok && was.Epoch == d.Epoch && was.Use == d.Use
+		return ok && was.Epoch == d.Epoch && was.Use == d.Use && was.Fill == d.Fill
 	})
 	x, err := explain.Device(r, d.ID)
 	if err != nil {
@@ -173,6 +173,8 @@ func doesSentence(d state.Device, x explain.DeviceExplanation, now workload.Inst
 		return fmt.Sprintf("%s mines %s and %s.", d.ID, d.Assigned.Option, nets)
 	case d.Assigned.Kind == workload.Training:
 		return fmt.Sprintf("%s runs job %d and %s.", d.ID, d.Assigned.Job, nets)
+	case d.Allocated():
+		return fmt.Sprintf("%s works for %s and %s.", d.ID, d.Fill.Owner, nets)
 	case d.Watched() && d.Hashing != nil:
 		return fmt.Sprintf("%s mines by itself and %s, by an estimate.", d.ID, nets)
 	case d.Intended == state.IntentAsFound:

@@ -113,7 +113,9 @@ func couldTrain(iv *ledger.Interval) bool {
 		return true
 	case workload.Mining, workload.Parked:
 		switch iv.Reason.Code {
-		case workload.CodeOverride, workload.CodeUnhealthy, workload.CodeSilent, workload.CodeForeign, workload.CodeNoProfile, workload.CodeStartFailed:
+		case workload.CodeForeign:
+			return iv.Reason.Text(workload.FigGuest) != "" // The owner of a filled node can use it.
+		case workload.CodeOverride, workload.CodeUnhealthy, workload.CodeSilent, workload.CodeNoProfile, workload.CodeStartFailed:
 			return false
 		}
 		return true
@@ -171,7 +173,7 @@ func (o *operator) readPast(f *fleet, ids []workload.DeviceID, hours int64) *fle
 			l.watts += watts
 			if f.trainable(d) {
 				l.able++
-				if d.Use.Kind == workload.Training {
+				if f.View.AsSeen(d).Use.Kind == workload.Training {
 					l.trains++
 				}
 			}
@@ -273,7 +275,9 @@ func (f *fleet) device(d state.Device, did []*sluicev1.Interval) *sluicev1.Fleet
 	case workload.Mining:
 		m.Option, m.Coin = string(use.Option), string(use.Option.Coin())
 	case workload.Training:
-		m.Job = use.Job.String()
+		if use.Job != 0 {
+			m.Job = use.Job.String()
+		}
 	}
 	return m
 }

@@ -99,7 +99,9 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 		_, g.IncomeEstimated = f.Rater.Rate(&d).Hash()
 		f.addLoss(g, d, option, s.Shortfall)
 	case workload.Training:
-		g.Job = use.Job.String()
+		if use.Job != 0 { // The work of a node's owner is no job.
+			g.Job = use.Job.String()
+		}
 	}
 	if g.Seen != "" || (incident.Suspect(&d) && d.Use.Kind != workload.Unknown) {
 		if loss, faulty := f.losses()[d.ID]; faulty {
@@ -187,7 +189,7 @@ func (o *operator) ListNodes(context.Context, *sluicev1.ListNodesRequest) (*slui
 		for _, dev := range n.Devices {
 			d := v.Devices.Ref(dev)
 			countDevices(node.Devices, v.AsSeen(d).Use.Kind, 1)
-			if f.trainable(d) {
+			if f.trainable(d) && !d.Filled() {
 				node.Devices.Trainable++
 			}
 			w, estimated := f.Watts(d, f.Sample(d))

@@ -28,7 +28,7 @@ func (f *fleet) nodeGPUs(v *state.View, n state.Node) []*sluicev1.NodeGpus {
 		}
 		// The decision leaves all devices of a gang alone that has lost a node: that drains no other node.
 		closed := slices.Contains([]workload.Code{workload.CodeOverride, workload.CodeDrain, workload.CodeUnhealthy}, d.Reason.Code)
-		if f.trainable(&d) || (held && !closed && d.Health.Usable()) {
+		if (f.trainable(&d) && !d.Filled()) || (held && !closed && d.Health.Usable()) {
 			m.Open++
 		}
 	}

@@ -90,7 +90,7 @@ func DeviceList(a *command.App, currency *string) output.List[*sluicev1.Gpu] {
 			{Name: "model", Header: "MODEL", Cell: gpu.GetModel},
 			{Name: "use", Header: "USE", Cell: output.UseCell, Raw: gpu.GetUse, Colour: func(g gpu) output.Colour { return output.UseColour(g.GetUse()) }},
 			{Name: "coin", Header: "COIN", Cell: func(g gpu) string { return display.OrUnknown(g.GetCoin()) }, Raw: gpu.GetCoin},
-			{Name: "job", Header: "JOB", Cell: func(g gpu) string { return display.OrUnknown(g.GetJob()) }, Raw: gpu.GetJob},
+			{Name: "job", Header: "JOB", Cell: jobCell, Raw: gpu.GetJob},
 			{Name: "reason", Header: "REASON", Cell: gpu.GetReason},
 			{Name: "watts", Header: "POWER W", Num: gpu.GetWatts, Cell: func(g gpu) string { return display.Draw(g.GetWatts(), g.GetWattsEstimated()) }},
 			{Name: "net", Header: "NET CUR/h", CSV: "net_micro_per_hour", Num: func(g gpu) int64 { return g.GetMoneyPerHour().GetNet() }, Cell: func(g gpu) string {
@@ -172,4 +172,12 @@ func cardIndex(g *sluicev1.Gpu) string {
 		return ""
 	}
 	return strconv.Itoa(int(g.GetCard().GetIndex()))
+}
+
+// jobCell names a device's job, or the work to which the owner of a filled node has allocated it.
+func jobCell(g *sluicev1.Gpu) string {
+	if g.GetJob() == "" && g.GetUse() == string(workload.Training) {
+		return display.OrUnknown(g.GetForeign())
+	}
+	return display.OrUnknown(g.GetJob())
 }

@@ -14,6 +14,6 @@ func ReportedWork(v *state.View, node workload.NodeID, until workload.Instant, d
 		d := v.Devices.At(work.Device)
 		return d.Node != node || !slices.ContainsFunc(d.Gaps, func(g state.Gap) bool { return g.EndedBy(until) })
 	})
-	work := &state.WorkReported{Node: node, Until: until, Speed: speed, Devices: devices}
+	work := &state.WorkReported{Node: node, Until: until, Speed: speed, Devices: v.LoggableWork(devices)}
 	return state.Command{Actor: "node/" + string(node), Work: work}, len(devices) > 0
 }

@@ -27,6 +27,7 @@ type Outlook struct {
 	slots map[workload.SiteName]slots // The next outlook inherits them.
 	// curtailed holds the racks whose power an Override limits, now or later.
 	curtailed map[zone]bool
+	filled    map[workload.SiteName]bool // These sites have a filled node.
 	meters    map[zone][]meterOrder
 	atMeters  *config.Set // It is the policy without the orders of meters, once it was needed.
 }
@@ -67,7 +68,7 @@ func NewOutlook(v *state.View, from workload.Instant) *Outlook {
 	}
 	return &Outlook{Edition: v.Edition(), At: from, bans: map[workload.SiteName][]workload.Window{}, zones: map[zone][]share{},
 		rooms: map[zone]*zoneRoom{}, ramps: map[workload.SiteName]Ramps{}, slots: map[workload.SiteName]slots{},
-		horizon: BanHorizon, curtailed: curtailed, meters: meterOrders(v.Policy)}
+		horizon: BanHorizon, curtailed: curtailed, meters: meterOrders(v.Policy), filled: filledSites(v)}
 }
 
 // Bans lists the windows in which a site must not mine.
@@ -160,11 +161,13 @@ func (o outlookView) shares(z zone) []share {
 	edges := o.view.Policy.CapEdges(z.site, o.At, until)
 	lines := o.peakLines(z)
 	metered := len(o.meters[z]) > 0
-	if len(edges)+len(lines) > 0 || metered { // a cap that never changes is the decision's affair
+	if len(edges)+len(lines) > 0 || metered || o.filled[z.site] { // a cap that never changes is the decision's affair
 		fixed, mining, idle := o.draw(z)
 		if metered {
 			mining = max(mining, o.mostMining(z, fixed))
 		}
+		rise, kept := o.ownersReserve(z)
+		fixed, idle = fixed+rise, idle+kept
 		from := o.At
 		for _, edge := range withEdgesOf(lines, append(edges, until)) {
 			limit, by := o.limitAlone(z, from)
@@ -180,7 +183,7 @@ func (o outlookView) shares(z zone) []share {
 			from = edge
 		}
 	}
-	if metered && len(out) > 0 && out[0].From == o.At {
+	if (metered || o.filled[z.site]) && len(out) > 0 && out[0].From == o.At {
 		out[0].From = 0
 	}
 	o.zones[z] = out

@@ -71,7 +71,7 @@ func (as *excluded) setAside(stale []int) {
 			as.forced[id], as.watched[id] = as.judgeWatched(&d)
 			continue
 		}
-		if d.Health == workload.InQuarantine { // what runs there is moved, and nothing follows it
+		if d.Health == workload.InQuarantine && !as.lentBesideHealthy(&d) { // what runs there is moved, and nothing follows it
 			as.forced[id] = unhealthy(d)
 			continue
 		}
@@ -80,7 +80,12 @@ func (as *excluded) setAside(stale []int) {
 			continue
 		}
 		if worksBesideForeign(d) && d.Assigned.Kind == workload.Mining {
-			as.forced[id] = whyForeign(d)
+			as.forced[id] = d.WhyForeign()
+			continue
+		}
+		if d.Filled() && d.Assigned.Kind == workload.Training { // The node has just become another scheduler's.
+			d.Foreign = "" // The job's tenant must not learn of the owner's work.
+			as.forced[id] = d.WhyForeign()
 			continue
 		}
 		why, aside := as.unfit(d, menus)
@@ -147,7 +152,7 @@ func (as *excluded) unfit(d state.Device, menus *menus) (workload.Reason, bool) 
 	}
 	switch {
 	case d.Foreign != "":
-		return whyForeign(d), true
+		return d.WhyForeign(), true
 	case !d.Usable():
 		return unhealthy(d), true
 	case d.Defies.Cause == workload.NoAnswer:

@@ -38,6 +38,7 @@ type classKey struct {
 	noTrain  bool
 	slow     bool // it would hold up a gang
 	occupied bool // A guest works on it, so only a loan can have it.
+	filled   bool // Another scheduler owns it.
 	// figures tells devices apart that mine at other rates or draws; see optionsKey.
 	figures string
 	// awake is whether they work on though they are told to rest, and fails how they
@@ -72,7 +73,7 @@ func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *me
 		k.nodeSize = len(n.Devices)
 	}
 	k.noMine, k.noTrain, _ = s.restriction(*d)
-	k.slow, k.occupied = d.Slow(), s.View.UsedByGuest(d)
+	k.slow, k.occupied, k.filled = d.Slow(), s.View.UsedByGuest(d), d.Filled()
 	switch {
 	case k.noMine:
 	case s.usesOwnFigures(d):
@@ -97,13 +98,16 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 		noTrain, by = true, unhealthy(d)
 	}
 	if s.View.UsedByGuest(&d) {
-		noMine, by = true, whyForeign(d)
+		noMine, by = true, d.WhyForeign()
 	}
 	if c, closed := s.closed[d.Node]; closed && d.Trainable() {
 		noTrain, by = true, c.why
 	}
 	if d.Trainable() && s.View.Has(state.FeatureReadings) && s.Policy.JobProfile(d.Model) == nil { // Its draw in a job is unknown.
 		noTrain, by = true, whyNoProfile(s.Policy.Set, d.Model)
+	}
+	if d.Filled() {
+		noTrain, by = true, d.WhyForeign()
 	}
 	if d.Slow() && !noTrain {
 		by = unhealthy(d)
@@ -189,9 +193,12 @@ type kindKey struct {
 	model  workload.ModelName
 	memory int64
 	site   workload.SiteName
+	filled bool
 }
 
-func kindKeyOf(d *state.Device) kindKey { return kindKey{d.Kind, d.Model, d.Memory, d.Site} }
+func kindKeyOf(d *state.Device) kindKey {
+	return kindKey{d.Kind, d.Model, d.Memory, d.Site, d.Filled()}
+}
 
 func (s *sites) newClass(g *cohort, d *state.Device, m *menu) class {
 	site := s.byName[d.Site]

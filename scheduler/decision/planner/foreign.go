@@ -17,15 +17,11 @@ func worksBesideForeign(d state.Device) bool {
 	return d.Foreign != "" && d.Kind == workload.GPU && works
 }
 
-func whyForeign(d state.Device) workload.Reason {
-	return workload.Why(workload.CodeForeign, workload.FigBy.Of(d.Foreign))
-}
-
 // parkForeign takes from a plan the new work that it gives to GPUs with a foreign process. The stops stay.
 func (b *Board) parkForeign(p *state.Plan) {
 	for i, m := range p.Moves {
 		if d := b.View.Devices.At(m.Device); worksBesideForeign(d) && m.Use.Kind != workload.Parked && m.Use != d.Assigned {
-			p.Moves[i].Use, p.Moves[i].Reason = workload.Use{Kind: workload.Parked}, whyForeign(d)
+			p.Moves[i].Use, p.Moves[i].Reason = workload.Use{Kind: workload.Parked}, d.WhyForeign()
 			p.Moves[i].Work = state.Work{Watts: b.rate(d).Rest()}
 		}
 	}

@@ -31,3 +31,14 @@ func (b *base) whyNotLent(j state.Job) workload.Reason {
 	return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(j.Spec.Gang.GPUs)),
 		workload.FigGuest.Of(string(j.Spec.Lending().To)), workload.FigNodesThatCanBeLent.Of(int64(len(b.lenders(&j)))))
 }
+
+// lentBesideHealthy reports whether a GPU belongs to a loan that has begun, and that has a usable GPU. The guest
+// withdraws a faulty GPU by itself, while the loan's end would evict the work of all.
+func (b *base) lentBesideHealthy(d *state.Device) bool {
+	if d.Assigned.Kind != workload.Training {
+		return false
+	}
+	j, a, runs := b.attempt(d.Assigned.Job)
+	usable := func(id workload.DeviceID) bool { return b.View.Devices.At(id).Health.Usable() }
+	return runs && a.Phase != workload.Reserved && j.Spec.Lending() != nil && slices.ContainsFunc(a.Devices, usable)
+}

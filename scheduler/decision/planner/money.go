@@ -42,7 +42,7 @@ func (r *Round) moneyOf(id workload.DeviceID) (revenue, energy workload.Rate) {
 func (as *excluded) money(id workload.DeviceID) (revenue, energy workload.Rate) {
 	d := as.View.Devices.At(id)
 	energy = market.EnergyRate(as.draw(id), as.sites.byName[d.Site].micro)
-	if as.watched[id] != "" { // It goes on as it is.
+	if as.watched[id] != "" || d.Allocated() { // It goes on as it is.
 		money := as.sites.bookedMoney(*as.View.AsSeen(&d))
 		return money.Gross, money.Energy
 	}

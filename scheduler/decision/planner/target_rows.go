@@ -21,6 +21,9 @@ type goal struct {
 	// part selects the work of the target's use. aside is its amount outside the decision.
 	part  decide.Row
 	aside int64
+	// filled says that some of its GPUs have another scheduler. allocated is that scheduler's part of aside.
+	filled    bool
+	allocated int64
 	// asideTotal is the part of a moving total that lies outside the decision.
 	asideTotal int64
 	draws      *bookedDraws // draws is set for a target of power.
@@ -48,6 +51,7 @@ func (rb *rowBuilder) addTarget(doc config.Key, t *config.Target) {
 		g.draws = rb.bookedDraws()
 	}
 	rb.setTotal(g)
+	rb.addFilled(g)
 	g.period = rb.newPeriod(doc.Name, g)
 	if bounds.Min != nil {
 		rb.addBound(rowName{kind: doc.Kind, name: doc.Name, goal: g, sense: decide.AtLeast}, *bounds.Min)
@@ -136,12 +140,12 @@ func (rb *rowBuilder) addBound(n rowName, bound config.Bound) {
 			row.Classes = rb.withPayingCoins(row)
 		}
 		n.irreplaceable = len(row.Classes) == 0
-	case ofGPUs && row.Part == decide.PartJobs: // The solver is fastest with this kind.
+	case ofGPUs && row.Part == decide.PartJobs && !g.filled: // The solver is fastest with this kind.
 		row = decide.Row{Kind: decide.RowAIShare, Tier: row.Tier, Sense: n.sense, Measure: decide.MeasureOwned, SharePPM: bound.Value, Classes: row.Classes}
 	case ofGPUs && row.Part == decide.PartTenant && n.sense == decide.AtMost && g.Scope == nil:
 		// A plain ceiling on a tenant is a contract and does not yield.
 		tenant := rb.tenants[row.Tenant]
-		g.aside = rb.excluded.outside[tenant]
+		g.aside = rb.excluded.outside[tenant] + g.allocated
 		row = decide.Row{Kind: decide.RowTenant, Sense: decide.AtMost, Limit: rb.left(tenant, n.amount), Tenant: row.Tenant}
 	}
 	rb.row(n, row)

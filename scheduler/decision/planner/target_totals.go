@@ -81,7 +81,7 @@ func (rb *rowBuilder) countedDevices(g *goal) (classes []int, name string) {
 	if g.mines() && len(gpus) == 0 && !gpusAside {
 		return s.listed(g.part.Classes), "ASICs"
 	}
-	return where(func(c class) bool { return c.trainable() }), "GPUs"
+	return where(func(c class) bool { return c.trainable() || c.key.filled }), "GPUs"
 }
 
 // workAside sums the work that goes on outside the decision, such as jobs on a drained node: that of the goal's use,

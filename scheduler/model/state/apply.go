@@ -323,7 +323,7 @@ func (s *State) put(d Device) {
 	if !seen {
 		old = &Device{}
 	}
-	if !seen || old.Use != d.Use {
+	if !seen || old.Use != d.Use || old.worksForOwner() != d.worksForOwner() {
 		d.Since, d.Draw, d.NodeWatts, d.Hashing, d.Recharged = s.At, 0, 0, nil, 0
 	} else if old.Work.Rate != d.Work.Rate && s.Has(FeatureRecharges) {
 		d.Recharged = s.At

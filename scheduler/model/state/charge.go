@@ -56,6 +56,7 @@ func (s *State) followTenants(former *config.Set) {
 	}
 	s.noteDeletedTenants(former)
 	rules := s.RulesOf(former)
+	s.followOwners(rules)
 	for _, j := range s.Jobs.Refs() { // Each job has its own devices, so order does not matter.
 		if j.Phase == workload.Active {
 			s.followBid(*j, rules.Bid(j.Spec))

@@ -87,8 +87,12 @@ func (d *Device) computes(set *config.Set, coin *config.Coin) bool {
 }
 
 // AsSeen returns a device as books, lists and incidents take it. A watched machine that is awake counts as a miner
-// like any other, and disobeys only while it is unwanted. Every other device is returned as it is.
+// like any other, and disobeys only while it is unwanted. An allocated GPU of a filled node counts as AI work. Every other
+// device is returned as it is.
 func (s *State) AsSeen(d *Device) *Device {
+	if d.worksForOwner() {
+		return s.asAllocated(d)
+	}
 	if !d.Watched() || d.Use.Kind != workload.Parked {
 		return d
 	}

@@ -126,6 +126,7 @@ const (
 	FeaturePolicyIndex     Feature = Version14 // The state records the entry that last changed the policy.
 
 	FeatureDiskPressure Feature = Version15 // The log records which nodes are short of disk.
+	FeatureFilling      Feature = Version15 // The log knows which GPUs another scheduler owns and has allocated.
 	FeatureKeptVersions Feature = Version15 // An older version of a data set stays until its place is needed, or a person deletes it.
 	FeaturePoolProofs   Feature = Version15 // A new login of a pool proves itself on one device first.
 	FeatureStopCauses   Feature = Version15 // A stop records its cause, and a start the bids that it has passed.

@@ -43,7 +43,13 @@ func (s *State) modelsFor(g workload.Gang) []workload.ModelName {
 // the log as older servers do.
 func (s *State) CheckGang(spec workload.Spec) *workload.Error {
 	err, names := s.Fits(spec), spec.Gang.Models
-	if err == nil || len(names) == 0 {
+	if err == nil {
+		return nil
+	}
+	if filled := s.blameOwners(spec, err); filled != nil {
+		return filled
+	}
+	if len(names) == 0 {
 		return err
 	}
 	fleet := s.modelsFor(spec.Gang)

@@ -153,6 +153,9 @@ func (r Rating) Ordered() int64 {
 // Disobedient returns what the device draws against orders, or may draw. It is 0 if the device
 // is known to obey.
 func (r Rating) Disobedient() int64 {
+	if r.mayWorkUnseen() {
+		return r.OwnersMax()
+	}
 	if r.device.Unstopped() || r.worksWatched() {
 		return max(r.Working(), r.Defied())
 	}

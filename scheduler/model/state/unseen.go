@@ -32,6 +32,9 @@ func (s *State) CompleteDevices(c *NodeRegistered) []workload.Device {
 		if d.Health != workload.InQuarantine {
 			d.Health, d.Code, d.Note = workload.Failing, workload.FaultDriver, c.Drivers[i].Text
 		}
+		if d.Filled() && !d.HasInstances() { // Its owner may use it, and nobody can read it.
+			d.Fill.Work, d.Defies = "", workload.Defiance{Cause: workload.OthersWork}
+		}
 		devices = append(devices, d.Device)
 	}
 	return devices

@@ -67,6 +67,9 @@ func (s *State) applyWork(c WorkReported) Result {
 // time after its lease, cost their energy and earn nothing.
 func (s *State) recoverSpan(d Device, gap Gap, span workload.WorkSpan, speed int64) []ledger.Recovered {
 	from, to := max(span.From, gap.From), min(span.To, gap.To)
+	if span.Allocated && d.Filled() {
+		return s.Book.Recover(d.ID, from, to, s.allocatedActivity(d, gap, span))
+	}
 	i := slices.IndexFunc(gap.Grants, func(g Grant) bool { return g.Epoch == span.Epoch })
 	if i < 0 && span.Hashrate > 0 && s.Rate(s.Policy, &d).Control() == workload.ControlWatch {
 		return s.Book.Recover(d.ID, from, to, s.watchedActivity(d, gap, span))

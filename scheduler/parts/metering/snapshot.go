@@ -115,6 +115,8 @@ func (snap *Snapshot) Mismatch(d *state.Device, s workload.Sample) string {
 		return "does not answer, may hash on"
 	case d.Intended == state.IntentWatched, d.Code == workload.FaultAsleep:
 		return "" // Sluice expects nothing of it.
+	case d.Filled() && d.Foreign != "":
+		return "" // The owner's use is the expected one.
 	case d.Use.Kind == workload.Mining && !d.Watched():
 		switch {
 		case works && snap.isForeignPool(s.Pool) && !d.KeepsPools(snap.View.Policy) && snap.View.HoldOf(d, d.Work.Pool) == state.Hold{}:

@@ -39,9 +39,9 @@ func (i Info) Plan(v *state.View) state.PlanRecord {
 	return p
 }
 
-// Trainable reports whether the decision counts a device among those that jobs can have.
+// Trainable reports whether the decision counts a device among those that AI work can have, also its owner's.
 func (i Info) Trainable(d *state.Device) bool {
-	return d.Trainable() && (i.Round == nil || i.Round.Board.Trainable(d.ID))
+	return d.OpenToOwner() || (d.Trainable() && (i.Round == nil || i.Round.Board.Trainable(d.ID)))
 }
 
 // Service decides.

@@ -145,6 +145,8 @@ func (l *list) fault(d state.Device) fault {
 		f.kind, f.next = Degraded, "park the device, then check it"
 	case d.Health == workload.Degraded:
 		f.kind, f.next = Degraded, "check the device when its node is empty"
+	case d.Foreign != "" && d.Filled():
+		return fault{}
 	case d.Foreign != "" && !l.yields(d):
 		f.kind, f.code, f.text = Foreign, string(workload.CodeForeign), "Processes that are not Sluice's use it: "+d.Foreign
 		f.next = "end them on " + string(d.Node) + ", or leave the device to them"

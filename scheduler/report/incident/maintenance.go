@@ -55,6 +55,8 @@ func (l *list) checkText(i Incident) string {
 		case i.Key != key(Driver, string(i.Node), s.Driver):
 		case s.BlocksJobs():
 			return fmt.Sprintf("Node %s takes no new job: %s", i.Node, s.Text)
+		case s.Driver == workload.CheckFill:
+			return fmt.Sprintf("Node %s does not mine: %s", i.Node, s.Text)
 		case s.Driver == workload.CheckCDI:
 			return fmt.Sprintf("On node %s %s", i.Node, s.Text)
 		}

@@ -43,12 +43,27 @@ func (l *list) findOverCap() {
 			text += ", as lowered by " + d.By
 		}
 		next, command := "find the nodes that draw most, and switch off devices that disobey", "sluice node list --sort -watts"
+		if gpus := l.allocatedIn(d.Place); gpus > 0 {
+			text += fmt.Sprintf("; Kubernetes or Slurm has allocated %s there, and Sluice stops none of their work", display.Count(gpus, "GPU"))
+			next = "end or move work in that scheduler, or lower its GPUs' power limits"
+		}
 		if d.Silent > 0 {
 			text += fmt.Sprintf("; %s of it is an estimate for silent nodes", workload.FormatWatts(d.Silent))
 		}
 		l.add(Incident{Key: key(OverCap, parts...), Kind: OverCap, Code: "OVER_CAP", Place: d.Place, What: strings.Join(parts, " / "), Text: text, Since: d.Since,
 			Cost: l.excess(d), Next: next, Step: nextstep.Shell(command)})
 	}
+}
+
+// allocatedIn counts the GPUs of a place that work for the owners of filled nodes.
+func (l *list) allocatedIn(p Place) (gpus int) {
+	scope := &config.Scope{Site: p.Site, Hall: p.Hall, Rack: p.Rack}
+	for _, d := range l.Suspects {
+		if d.Allocated() && d.In(scope) {
+			gpus++
+		}
+	}
+	return gpus
 }
 
 // excess is what the energy above a cap costs, as far as no other incident within the

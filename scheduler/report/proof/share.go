@@ -48,11 +48,15 @@ func (c *Census) Add(d *state.Device) bool {
 	if d.Kind == workload.GPU {
 		count, c.anyGPU = &c.gpus, true
 	}
-	works := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training
-	if works || (d.Usable() && c.Target.Of != config.OfActive) {
+	use := d.Use.Kind
+	if d.Allocated() && d.OpenToOwner() {
+		use = workload.Training
+	}
+	works := use == workload.Mining || use == workload.Training
+	if works || ((d.Usable() || d.OpenToOwner()) && c.Target.Of != config.OfActive) {
 		count.Counted++
 	}
-	if string(d.Use.Kind) == c.Target.Use {
+	if string(use) == c.Target.Use {
 		count.Serving++
 	}
 	return true

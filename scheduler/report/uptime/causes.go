@@ -61,7 +61,7 @@ func (c Causes) Explain(d *state.Device, hashes bool, net workload.Rate) (Idle, 
 	idle := Idle{Device: d.ID, Model: d.Model}
 	fault := c.incidents[d.ID]
 	switch {
-	case d.Use.Kind == workload.Training:
+	case d.Use.Kind == workload.Training, d.Allocated() && d.OpenToOwner():
 		idle.Kind, idle.Text = InJob, "AI jobs use them."
 		return idle, true
 	case hashes && d.Use.Kind != workload.Mining:
