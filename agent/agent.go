@@ -73,7 +73,7 @@ func (a *Agent) open() error {
 	}
 	c := &a.config
 	a.node = &part.Node{Loop: a.loop, Name: c.Node, Site: c.Site, Hall: c.Hall, Rack: c.Rack, DataDir: c.DataDir, OwnAccounts: c.OwnAccounts,
-		SampleEvery: c.SampleEvery, Drivers: c.Drivers, Log: c.Log, Boottime: c.Boottime, Now: c.Now}
+		Owner: c.Fill.Owner, SampleEvery: c.SampleEvery, Drivers: c.Drivers, Log: c.Log, Boottime: c.Boottime, Now: c.Now}
 	a.node.Boot = cmp.Or(a.config.Maintenance.Boot, workload.BootID(boot))
 	var id [8]byte
 	if _, err := rand.Read(id[:]); err != nil {
@@ -122,6 +122,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		return err
 	}
 	a.occupancy.WatchGuest(ctx)
+	a.occupancy.WatchOwner()
 	for _, run := range a.goroutines() {
 		a.wg.Go(func() { run(ctx) })
 	}
@@ -176,6 +177,7 @@ func (a *Agent) leave(cancel context.CancelFunc) error {
 	// Starts that were under way are abandoned with their context; calls into
 	// the loop give up on theirs.
 	a.wg.Wait()
+	a.vacate()
 	a.Save() // The work log is always ahead of the disk.
 	a.miners.SaveBenchmarks(true)
 	if !a.config.StopWorkloadsOnExit {

@@ -19,6 +19,7 @@ func (a *Agent) discover(ctx context.Context) { a.rediscovered(a.node.Devices.Di
 func (a *Agent) rediscovered(status []device.DriverStatus) {
 	a.inventory.TakeStatuses(status)
 	a.keepSlots()
+	a.occupancy.ListOwnersGPUs()
 	a.supervision.TakeDriverFaults()
 	a.inventory.Report()
 }
@@ -91,6 +92,7 @@ func (a *Agent) takeSamples(fresh []workload.Sample, tenants []part.Occupancy, s
 	a.miners.AddEnergy(fresh)
 	a.progress.Usage.AddGPUSamples(fresh, a.controller.State.Runs, a.config.Boottime())
 	a.inventory.RecordDraw(fresh)
+	a.occupancy.RecordOwnersDraw(fresh)
 	a.payouts.CheckPayees(fresh)
 	a.miners.ApplyRestOrders()
 	a.miners.MarkLimits(a.controller.State.Plan)

@@ -66,7 +66,7 @@ func (a *Agent) connectParts() {
 		FillHeartbeat: a.fillHeartbeat, Receive: a.receive, Ended: a.sessionEnded}
 	a.inventory.Needs = inventory.Needs{Leader: a.session, Maintenance: a.maintenance, Occupancy: a.occupancy, Payouts: a.payouts,
 		Telemetry: a.telemetry, Supervisor: a.supervisor, Discovered: a.rediscovered}
-	a.telemetry.Needs = telemetry.Needs{Leader: a.session, Inventory: a.inventory, Sampled: a.takeSamples}
+	a.telemetry.Needs = telemetry.Needs{Leader: a.session, Inventory: a.inventory, Occupancy: a.occupancy, Sampled: a.takeSamples}
 	a.supervision.Needs = supervision.Needs{Inventory: a.inventory, Miners: a.miners, Occupancy: a.occupancy,
 		Telemetry: a.telemetry, Workers: a.workers}
 	a.maintenance.Needs = maintenance.Needs{Leader: a.session, Inventory: a.inventory, Occupancy: a.occupancy}
@@ -93,6 +93,7 @@ func (a *Agent) goroutines() []func(context.Context) {
 		a.files.FileWatchLoop, a.files.ExpiryLoop, a.files.PruneLoop, a.files.TransferLoop,
 		a.inventory.DiscoverLoop, a.inventory.ReportIsolation,
 		a.maintenance.Run,
+		a.fillNode,
 		a.supervision.WatchDrivers,
 	}
 }

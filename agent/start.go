@@ -45,6 +45,7 @@ type startStep struct {
 func (a *Agent) startSteps() []startStep {
 	return []startStep{
 		{all, a.supervision.CheckDevices},
+		{all, a.occupancy.PrepareFilled},
 		{job | loan, a.maintenance.CheckNode},
 		{all, a.occupancy.AwaitFree}, // It may wait for long, so it precedes the turn.
 		{all, a.workers.AwaitTurn},

@@ -159,7 +159,7 @@ var unreachable = []struct {
 	{[]string{"scheduler/..."}, nil, []string{"cmd/..."}, "other programs can use the scheduler's packages: none knows a command line"},
 	{[]string{"agent/..."}, nil, []string{"scheduler/..."}, "an agent shares only the vocabulary and the wire with the scheduler"},
 	{[]string{"agent/parts/..."}, nil, []string{"agent", "agent/store", "agent/offline"}, "a part gets the node and its Needs, never the whole agent or its record"},
-	{[]string{"agent/device/...", "agent/guest/...", "agent/mining/...", "agent/reconcile", "agent/runner/..."}, nil, []string{"agent/parts/..."},
+	{[]string{"agent/device/...", "agent/fill/...", "agent/guest/...", "agent/mining/...", "agent/reconcile", "agent/runner/..."}, nil, []string{"agent/parts/..."},
 		"the parts use these packages, which know no loop"},
 	{[]string{"proto/..."}, nil, []string{"cmd/...", "scheduler/...", "agent/..."}, "other people's programs import the client"},
 	{[]string{"cmd/...", "scheduler/...", "agent/...", "proto/...", "workload/..."}, nil, []string{"test/..."}, "the product contains no test tool"},

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/health"
@@ -26,6 +27,7 @@ type Set struct {
 	limit     time.Duration
 	cut       Division
 	tolerance time.Duration // See TolerateSilence.
+	releases  atomic.Int64  // It counts the calls of Release and Reopen.
 
 	mu      sync.Mutex
 	slots   map[string]int // by UUID; none is ever free again
@@ -69,7 +71,7 @@ func (s *Set) Discover(ctx context.Context) []DriverStatus {
 		devices []workload.Device
 		err     error
 	}
-	answers := make([]answer, len(s.drivers))
+	answers, releases := make([]answer, len(s.drivers)), s.releases.Load()
 	var wg sync.WaitGroup
 	for i, d := range s.drivers {
 		wg.Go(func() {
@@ -88,6 +90,10 @@ func (s *Set) Discover(ctx context.Context) []DriverStatus {
 		}
 	}
 	for i, d := range s.drivers {
+		if s.wasReleased(d, releases) && s.status != nil {
+			status[i] = s.status[i]
+			continue
+		}
 		status[i] = DriverStatus{Driver: d.Name(), Devices: len(answers[i].devices), Err: answers[i].err}
 		if c, ok := d.(Counter); ok && answers[i].err == nil {
 			if n, known := c.Expected(); known {
@@ -113,7 +119,7 @@ func (s *Set) Discover(ctx context.Context) []DriverStatus {
 		}
 	}
 	for id, e := range s.devices {
-		if seen[id] {
+		if seen[id] || s.wasReleased(e.driver, releases) {
 			continue
 		}
 		e.device.Health, e.device.Code, e.device.Note = workload.Failing, workload.FaultGone, "its driver no longer finds it"
@@ -216,7 +222,11 @@ func (s *Set) Sample(ctx context.Context, id workload.DeviceID) (workload.Sample
 		sample.Device, sample.Sim = id, e.device.Sim
 		return sample, err
 	}
+	releases := s.releases.Load()
 	sample, err := bounded(ctx, s, e.driver.Name()+"/"+e.device.UUID, func(ctx context.Context) (workload.Sample, error) { return e.driver.Sample(ctx, e.device.UUID) })
+	if err != nil && s.wasReleased(e.driver, releases) {
+		sample, err = workload.UnknownSample(id, workload.InstantOf(time.Now())), nil
+	}
 	sample.Device, sample.Sim = id, e.device.Sim
 	return sample, err
 }

@@ -43,10 +43,14 @@ type Allocation struct {
 	Work []Work
 	// Closed says why nothing may mine, such as "the node is cordoned". It is no fault.
 	Closed string
+	// Fault says why nothing may mine until a person acts, although Work is known.
+	Fault error
 	// ReleaseDriver has the agent stop its miners and close the GPUs' driver. It counts also with Err.
 	ReleaseDriver bool
 	// Capacity is above 0 if the owner believes that the node has GPUs.
 	Capacity int
+	// Gres describes the numbers by which Slurm names GPUs.
+	Gres Gres
 	// Warning names a weakness of the set-up under which mining goes on, such as a missing hook.
 	Warning error
 }
@@ -54,7 +58,7 @@ type Allocation struct {
 // Work is a pod or a job that has GPUs of the node.
 type Work struct {
 	Name string // It reads "pod default/chat" or "job 17".
-	// GPUs has names that Resolve knows. Any other name keeps miners off all GPUs.
+	// GPUs has names that Layout.Resolve knows. Any other name keeps miners off all GPUs.
 	GPUs []string
 }
 

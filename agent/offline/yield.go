@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -39,6 +40,17 @@ type YieldRequest struct {
 	Claim claim.Claim
 	// NewDriver returns a driver of the GPUs, which restores their settings if no agent runs.
 	NewDriver func() device.Driver
+	// Grace is how long a miner may take. The default is reconcile.YieldGrace.
+	Grace time.Duration
+	// Agent is set if the running agent itself asks.
+	Agent *RunningAgent
+}
+
+// RunningAgent takes the place of the agent's record and of a second driver.
+type RunningAgent struct {
+	Slots map[string]int
+	// Restore gives some GPUs their own settings, and reports success.
+	Restore func(ctx context.Context, uuids []string) bool
 }
 
 // yielder carries out one request.
@@ -69,18 +81,26 @@ func Yield(ctx context.Context, r YieldRequest) error {
 	return errors.Join(jobErr, y.awaitSettings(ctx))
 }
 
-// selectGPUs finds the requested GPUs in the agent's record.
-func (y *yielder) selectGPUs() error {
+// readSlots returns the slot of each of the node's devices.
+func (y *yielder) readSlots() (map[string]int, error) {
+	if y.Agent != nil {
+		return y.Agent.Slots, nil
+	}
 	lock, err := os.Open(filepath.Join(y.DataDir, "lock"))
 	if err != nil {
-		return workload.Errorf(workload.NotFound, "no agent's data can be read in %s: %w", y.DataDir, err).Hint("run this as root, with the agent's --data-dir")
+		return nil, workload.Errorf(workload.NotFound, "no agent's data can be read in %s: %w", y.DataDir, err).
+			Hint("run this as root, with the agent's --data-dir")
 	}
 	lock.Close()
 	rec, _, err := store.Peek(y.DataDir)
-	if err != nil {
+	return rec.Slots, err
+}
+
+// selectGPUs finds the requested GPUs in the agent's record.
+func (y *yielder) selectGPUs() (err error) {
+	if y.slots, err = y.readSlots(); err != nil {
 		return err
 	}
-	y.slots = rec.Slots
 	maps.DeleteFunc(y.slots, func(uuid string, _ int) bool { return !isGPUName(uuid) })
 	for _, name := range y.GPUs {
 		card, found := y.cardOf(name)
@@ -128,7 +148,7 @@ func (y *yielder) stopMiners(ctx context.Context) error {
 	var wg sync.WaitGroup
 	for dir, run := range runs {
 		wg.Go(func() {
-			if run.Mine != nil && !runner.Terminate(ctx, dir, reconcile.YieldGrace) {
+			if run.Mine != nil && !runner.Terminate(ctx, dir, cmp.Or(y.Grace, reconcile.YieldGrace)) {
 				failures <- workload.Errorf(workload.Unavailable, "the miner on %s has not ended", run.Devices[0]).Hint("look for a fault of the GPU in dmesg")
 			}
 		})
@@ -167,6 +187,9 @@ func (y *yielder) awaitSettings(ctx context.Context) error {
 
 // restoreSettings reports whether nothing is left to restore. It acts only while it can take the place of the agent.
 func (y *yielder) restoreSettings(ctx context.Context) (done bool) {
+	if y.Agent != nil {
+		return y.Agent.Restore(ctx, slices.Collect(maps.Keys(y.slots)))
+	}
 	lock, err := os.OpenFile(filepath.Join(y.DataDir, "lock"), os.O_RDWR, 0)
 	if err != nil {
 		return false
@@ -190,12 +213,5 @@ func (y *yielder) restoreSettings(ctx context.Context) (done bool) {
 		return len(changed) == 0
 	}
 	devices.Discover(ctx)
-	done = true
-	for _, d := range devices.Devices() {
-		if slices.Contains(changed, d.UUID) {
-			_, err := devices.SetPowerCap(ctx, d.ID, 0)
-			done = tuner.Restore(ctx, d) && err == nil && done
-		}
-	}
-	return done && len(devices.Devices()) > 0
+	return tuner.HandBack(ctx, changed) && len(devices.Devices()) > 0
 }

@@ -27,6 +27,7 @@ func (r *Runner) compile(spec Spec) (shim.Spec, error) {
 		Signal: int(spec.Signal), Grace: spec.Grace, Contain: r.config.Contain, Progress: spec.Progress, Orders: spec.Orders, Checkpoints: spec.Checkpoints,
 		NodeRank: spec.NodeRank, Nodes: spec.Nodes, Log: r.config.Logs, Sweep: r.config.Sweep, Tenant: string(spec.Tenant), Meta: spec.Meta, Serve: spec.Serve}
 	file.NumberGPUs, file.Foreign = true, spec.Access.Foreign
+	file.EndsWith = spec.EndsWith
 	for _, d := range spec.Devices {
 		file.Devices = append(file.Devices, string(d))
 	}

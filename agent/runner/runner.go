@@ -75,6 +75,8 @@ type Spec struct {
 	UID uint32
 	// Groups are the supplementary groups of User, by name or number.
 	Groups []string
+	// EndsWith is as in shim.Spec.
+	EndsWith shim.Process
 	// Root says that User may be root.
 	Root    bool
 	Profile workload.Profile // empty = training

@@ -25,6 +25,8 @@ const (
 type Activity struct {
 	Use   workload.UseKind // Mining or Training
 	Epoch workload.Epoch
+	// Allocated says that the owner of a filled node has the device.
+	Allocated bool
 	// Endpoints are those of the ordered pool.
 	Endpoints []string
 	// AnyPool says that the machine's owner chooses its pools, so that each of them pays.
@@ -44,6 +46,7 @@ type span struct {
 	From       workload.Instant `json:"from"`
 	To         workload.Instant `json:"to"`
 	Epoch      workload.Epoch   `json:"epoch,omitempty"`
+	Allocated  bool             `json:"allocated,omitempty"`
 	Hashrate   int64            `json:"hashrate,omitempty"` // negative if unknown
 	WattMillis int64            `json:"watt_millis"`        // negative if unknown
 }
@@ -68,7 +71,7 @@ func (l *Log) Add(s workload.Sample, activity Activity, at workload.Instant, spe
 	for len(spans) > 0 && spans[len(spans)-1].To > at+pause {
 		spans = spans[:len(spans)-1] // The market clock was set back.
 	}
-	next := span{From: at, To: at, Epoch: activity.Epoch, Hashrate: paidHashrate(s, activity), WattMillis: -1}
+	next := span{From: at, To: at, Epoch: activity.Epoch, Allocated: activity.Allocated, Hashrate: paidHashrate(s, activity), WattMillis: -1}
 	if len(spans) > 0 {
 		last := spans[len(spans)-1]
 		if next.Hashrate < 0 && last.Epoch == next.Epoch && last.Hashrate >= 0 {
@@ -121,7 +124,8 @@ func appendSpan(spans []span, next span) []span {
 
 // joinable reports whether one span can stand for two without a change of their totals.
 func joinable(a, b span) bool {
-	return a.To == b.From && a.Epoch == b.Epoch && (a.Hashrate < 0) == (b.Hashrate < 0) && (a.WattMillis < 0) == (b.WattMillis < 0)
+	sameWork := a.Epoch == b.Epoch && a.Allocated == b.Allocated
+	return a.To == b.From && sameWork && (a.Hashrate < 0) == (b.Hashrate < 0) && (a.WattMillis < 0) == (b.WattMillis < 0)
 }
 
 func steady(last, next span) bool {
@@ -183,6 +187,7 @@ func (l *Log) Reports(from, until workload.Instant, speed int64) [][]workload.De
 		spans := l.Devices[id]
 		for i, s := range spans {
 			out := workload.WorkSpan{From: max(s.From, from), To: min(s.To, until), Epoch: s.Epoch, Hashrate: s.Hashrate, Watts: workload.BoardWatts(s.watts())}
+			out.Allocated = s.Allocated
 			if i == len(spans)-1 && int64(until-s.To) <= maxPause*max(speed, 1) {
 				out.To = until
 			}

@@ -33,7 +33,7 @@ type Claim struct {
 	// For is how long the claim lasts at least. It also lasts as long as Process lives.
 	For     time.Duration `json:"for"`
 	Process shim.Process  `json:"process,omitzero"`
-	// Prolog says that Slurm has started a job. Slurm's own list of jobs replaces such a claim.
+	// Prolog says that another scheduler starts work. Its own list of work replaces such a claim.
 	Prolog bool `json:"prolog,omitempty"`
 
 	Boot string        `json:"boot"`

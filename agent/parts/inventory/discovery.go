@@ -52,7 +52,7 @@ func (inv *Reporter) TakeStatuses(status []device.DriverStatus) {
 		if c, ok := inv.Drivers[i].(device.UnusableReporter); ok {
 			s.Unusable, s.Fault = c.Unusable()
 		}
-		inv.drivers = append(inv.drivers, s.Report())
+		inv.drivers = append(inv.drivers, inv.withMissing(inv.Drivers[i], s.Report()))
 		text := ""
 		if s.Err != nil {
 			text = s.Err.Error()
@@ -67,6 +67,19 @@ func (inv *Reporter) TakeStatuses(status []device.DriverStatus) {
 			inv.Log.Info("driver", "driver", s.Driver, "devices", s.Devices)
 		}
 	}
+}
+
+// withMissing makes a fault of an absent driver if the machine has its hardware, and the agent has no device at all.
+// The owner of a filled node may remove the driver for a while, so its own check covers such a node.
+func (inv *Reporter) withMissing(driver device.Driver, s workload.DriverStatus) workload.DriverStatus {
+	counter, counts := driver.(device.Counter)
+	if !counts || s.State != workload.DriverAbsent || inv.Owner != "" || len(inv.Devices.Devices()) > 0 {
+		return s
+	}
+	if n, _ := counter.Expected(); n > 0 {
+		s.State, s.Text = workload.DriverFailed, "the machine has GPUs, and the agent finds none: "+s.Text
+	}
+	return s
 }
 
 // IsolationStatus reports what a node can set workloads apart by, in the form of a driver's status.

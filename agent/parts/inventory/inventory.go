@@ -28,6 +28,7 @@ type Needs struct {
 		GuestStatus() (workload.DriverStatus, bool)
 		HasForeign(workload.DeviceID) bool
 		WithCleanup(workload.Device) workload.Device
+		WithOwner(workload.Device) workload.Device
 	}
 	Payouts interface {
 		WithFault(workload.Device) workload.Device
@@ -79,7 +80,7 @@ func (inv *Reporter) List() []workload.Device {
 			d.Foreign = inv.Devices.Observed(d.ID)
 		}
 		d.Defies = inv.defianceOf(d)
-		devices[i] = inv.Payouts.WithFault(d)
+		devices[i] = inv.Payouts.WithFault(inv.Occupancy.WithOwner(d))
 	}
 	nodepower.Divide(inv.Telemetry.NodeDraw(), devices)
 	return devices

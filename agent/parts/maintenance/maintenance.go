@@ -98,6 +98,8 @@ func (mt *Manager) Advance() {
 
 func (mt *Manager) Begin(order *workload.Service) {
 	switch care := mt.config.Commands; {
+	case mt.Owner != "":
+		mt.recordStep(order, workload.StepFailed, fmt.Sprintf("it belongs to %s, so Sluice neither updates nor reboots it", mt.Owner))
 	case order.Update && care.Update == "":
 		mt.recordStep(order, workload.StepFailed, "its agent has no --update-command")
 	case order.Reboot && care.Reboot == "":

@@ -39,7 +39,7 @@ func (oc *Tracker) trackCleanup(d workload.Device, seen part.Occupancy, occupant
 	switch stuck := oc.stuckOn(d.UUID); {
 	case len(stuck) > 0:
 		now.code, now.text = health.CodeUnkillable, vacancy.Names(stuck)+" was killed, and has not ended yet"
-	case oc.hasWorkload(d.ID):
+	case oc.hasWorkload(d.ID), oc.filling.uses[d.UUID].MayWork:
 	case !seen.Answered && waits:
 		now = old
 	case !seen.Answered:

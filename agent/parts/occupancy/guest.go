@@ -216,6 +216,28 @@ func (oc *Tracker) reportGuest() {
 	}
 }
 
+// wantedWithoutLoan has the miners leave a node with a faulty GPU while the guest's work waits for the healthy ones.
+// No loan fits such a node, and it opens once it rests.
+func (oc *Tracker) wantedWithoutLoan() reconcile.OtherUse {
+	report, plan := oc.lending.status.Report, oc.State().Plan
+	if len(report.Waiting) == 0 || plan == nil || plan.Guest == nil || plan.Guest.Grace == 0 { // Only a Service gives a grace.
+		return reconcile.OtherUse{}
+	}
+	usable, faulty := 0, false
+	for _, d := range oc.Inventory.List() {
+		if d.Kind == workload.GPU && d.Health.Usable() {
+			usable++
+		}
+		faulty = faulty || (d.Kind == workload.GPU && (!d.Health.Usable() || d.Health == workload.OnProbation))
+	}
+	fits := slices.ContainsFunc(report.Waiting, func(r workload.GuestRequest) bool { return r.GPUs <= usable })
+	hasJob := slices.ContainsFunc(plan.Assignments, func(a workload.Assignment) bool { return a.Train != nil })
+	if !faulty || !fits || hasJob {
+		return reconcile.OtherUse{}
+	}
+	return reconcile.OtherUse{By: string(report.Guest) + " (its waiting work)"}
+}
+
 // withdrawGPUs tells the reconciler whether a person has given the GPUs to the guest.
 func (oc *Tracker) withdrawGPUs() {
 	var e reconcile.GivenBack
@@ -265,7 +287,10 @@ func (oc *Tracker) Loan() (reconcile.RunID, workload.ReplicaStatus, bool) {
 	return id, oc.lending.status.Replica, lent
 }
 
-// GuestStatus describes the guest as a driver, if the node has one.
+// GuestStatus describes the guest or the owner as a driver, if the node has one.
 func (oc *Tracker) GuestStatus() (workload.DriverStatus, bool) {
+	if oc.Owner != "" {
+		return oc.filling.status, true
+	}
 	return oc.lending.driver, oc.lending.lender != nil
 }

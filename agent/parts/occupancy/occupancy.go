@@ -1,4 +1,4 @@
-// Package occupancy says whether a GPU is free. It knows foreign processes, claims, held memory and the guest.
+// Package occupancy says whether a GPU is free. It knows foreign processes, claims, held memory, the guest and the node's owner.
 package occupancy
 
 import (
@@ -24,8 +24,11 @@ type Config struct {
 
 // Needs is all that the part asks of the rest of the agent.
 type Needs struct {
-	Leader      part.Leader
-	Inventory   interface{ Report() }
+	Leader    part.Leader
+	Inventory interface {
+		List() []workload.Device
+		Report()
+	}
 	Maintenance interface{ IsTesting() bool }
 	Supervision interface {
 		IsRepairing(workload.DeviceID) bool
@@ -51,6 +54,7 @@ type Tracker struct {
 	cleaning  map[workload.DeviceID]bool // The reconciler has this.
 	overdrawn map[reconcile.RunID]string // why a workload on a share was killed
 	lending   lending
+	filling   filling
 }
 
 // New returns the part without its Needs.

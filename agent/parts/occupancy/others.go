@@ -23,14 +23,16 @@ func (oc *Tracker) UsedByOthers() map[workload.DeviceID]reconcile.OtherUse {
 	return nil
 }
 
-// UpdateOthers joins foreign processes, the guest's work and claims, and reports a change to reconciler and leader.
+// UpdateOthers joins foreign processes, the work of a guest or owner, and claims, and reports a change to reconciler and leader.
 func (oc *Tracker) UpdateOthers() {
-	claims := claim.Live(oc.DataDir, oc.lending.slurmRead)
+	claims := claim.Live(oc.DataDir, max(oc.lending.slurmRead, oc.filling.read))
+	news := oc.updateFilling(claims)
+	wanted := oc.wantedWithoutLoan()
 	oc.lending.claimed = slices.ContainsFunc(claims, func(c claim.Claim) bool { return !c.Prolog })
 	uses := map[workload.DeviceID]reconcile.OtherUse{}
-	if len(claims)+len(oc.foreign)+len(oc.cleanups) > 0 || oc.lending.status.Foreign != "" {
+	if len(claims)+len(oc.foreign)+len(oc.cleanups) > 0 || oc.lending.status.Foreign != "" || oc.Owner != "" || wanted.By != "" {
 		for _, d := range oc.GPUs() {
-			if use := oc.otherUse(d, claims); use.By != "" {
+			if use := cmp.Or(oc.ownersUse(d), oc.otherUse(d, claims), wanted); use.By != "" {
 				uses[d.ID] = use
 			}
 		}
@@ -39,7 +41,7 @@ func (oc *Tracker) UpdateOthers() {
 	for id, c := range oc.cleanups { // The order does not matter for a set.
 		cleaning[id] = !c.hidden || !oc.isOverdue(c)
 	}
-	if maps.Equal(uses, oc.UsedByOthers()) && maps.Equal(cleaning, oc.cleaning) {
+	if !news && maps.Equal(uses, oc.UsedByOthers()) && maps.Equal(cleaning, oc.cleaning) {
 		return
 	}
 	oc.others.Store(&uses)
@@ -119,7 +121,7 @@ func (oc *Tracker) ExcludeClaims(s *part.Start) error {
 	if err != nil {
 		return part.NodeFault(err)
 	}
-	by := cmp.Or(claimant(claim.Live(oc.DataDir, 0), d), oc.UsedByOthers()[d.ID].By)
+	by := cmp.Or(claimant(claim.Live(oc.DataDir, 0), d), oc.ownersVeto(d), oc.UsedByOthers()[d.ID].By)
 	if by == "" {
 		s.Deferred = append(s.Deferred, func() { lock.Close() })
 		return nil

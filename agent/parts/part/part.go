@@ -32,6 +32,7 @@ type Node struct {
 	DataDir     string
 	OwnAccounts bool // Workloads get accounts of their own.
 	SampleEvery time.Duration
+	Owner       workload.Guest // It is set on a filled node.
 
 	Drivers  []device.Driver
 	Devices  *device.Set

@@ -85,8 +85,10 @@ func (sv *Manager) supervisorInput(d workload.Device) supervise.Input {
 	in := supervise.Input{Device: d, Outside: sv.Devices.Outside(d.ID)}
 	if _, listed := sv.config.Memory.Ladder[d.UUID]; listed {
 		driver, _ := sv.Devices.Driver(d.ID)
-		_, in.CanReset = driver.(device.Resetter)
-		_, in.CanTest = driver.(device.Tester)
+		if sv.Owner == "" || d.Kind != workload.GPU { // An owner may start work on its GPU at any moment.
+			_, in.CanReset = driver.(device.Resetter)
+			_, in.CanTest = driver.(device.Tester)
+		}
 		in.Busy = sv.Occupancy.Busy(d.ID)
 	}
 	return in

@@ -31,7 +31,8 @@ type Needs struct {
 		ResendDefiance()
 		Report()
 	}
-	Sampled func(fresh []workload.Sample, seen []part.Occupancy, silent []bool)
+	Occupancy interface{ Allocated() []workload.DeviceID }
+	Sampled   func(fresh []workload.Sample, seen []part.Occupancy, silent []bool)
 }
 
 // Sampler knows what has been measured, and what the leader has heard of it.

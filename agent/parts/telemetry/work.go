@@ -34,6 +34,9 @@ func (sm *Sampler) RecordWork(list []workload.Sample) {
 			}
 		}
 	}
+	for _, id := range sm.Occupancy.Allocated() {
+		activities[id] = worklog.Activity{Allocated: true}
+	}
 	for _, run := range sm.State().Runs { // Runs share no device, so the order does not matter.
 		if run.Phase == reconcile.RunStarting {
 			continue

@@ -199,3 +199,23 @@ func (t *Tuner) Reset(e *part.End) {
 
 // Tuned lists the UUIDs of the devices that lack their own settings. Nothing else may use the Tuner meanwhile.
 func (t *Tuner) Tuned() []string { return slices.Collect(maps.Keys(t.tuned)) }
+
+// HandBack gives some GPUs their own clocks, fans and power limits at once, and reports success. It leaves alone
+// a GPU that Sluice has not changed.
+func (t *Tuner) HandBack(ctx context.Context, uuids []string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	done := true
+	for _, d := range t.devices.Devices() {
+		if !slices.Contains(uuids, d.UUID) {
+			continue
+		}
+		done = t.Restore(ctx, d) && done
+		driver, _ := t.devices.Driver(d.ID)
+		if r, restores := driver.(device.Restorer); restores && slices.Contains(r.Overwritten(), d.UUID) {
+			_, err := t.devices.SetPowerCap(ctx, d.ID, 0)
+			done = done && err == nil
+		}
+	}
+	return done
+}

@@ -44,6 +44,8 @@ type Spec struct {
 	Deadline int64         `json:"deadline"`
 	Signal   int           `json:"signal"` // asks for a checkpoint and an end
 	Grace    time.Duration `json:"grace"`  // between Signal and SIGKILL
+	// EndsWith is a process whose end stops the workload, if it is set.
+	EndsWith Process `json:"ends_with,omitzero"`
 	// Progress is the file in which the workload says how far it is, Orders the
 	// one in which it is answered, Checkpoints the directory in which it saves
 	// and NodeRank the number of this node in its gang; see package

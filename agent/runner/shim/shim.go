@@ -470,6 +470,9 @@ func (k *keeper) run() error {
 			k.mu.Unlock()
 		}
 	}()
+	if k.spec.EndsWith.PID != 0 {
+		go k.endWith(k.spec.EndsWith)
+	}
 	hushed := make(chan struct{})
 	go k.hear(hushed)
 	if k.server != nil {
@@ -504,6 +507,17 @@ func (k *keeper) run() error {
 	err := WriteJSON(k.dir, ExitFile, exit, true)
 	k.box.remove()
 	return err
+}
+
+// endWith stops the workload once a process has ended. It polls, because no pidfd reaches out of the shim's pid namespace.
+func (k *keeper) endWith(p Process) {
+	for p.Alive() {
+		time.Sleep(200 * time.Millisecond)
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.note("its agent has ended")
+	k.stopLocked(CauseOrder, k.spec.Signal, k.spec.Grace)
 }
 
 // forgetSecrets removes those that lie in shared memory; others went with the workload.

@@ -8,7 +8,9 @@ import (
 
 	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/fill"
+	"github.com/sluice-project/sluice/agent/fill/slurm"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -16,12 +18,17 @@ import (
 type fillFlags struct {
 	owner, node string
 	kubernetes  kubernetesFlags
+	slurm       slurm.Config
 }
 
 func (o *fillFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&o.owner, "fill", "", "scheduler that owns this node, kubernetes or slurm; Sluice only mines on the GPUs that it has not allocated")
 	f.StringVar(&o.node, "fill-node", "", "name of this node in that scheduler, if it differs from --node")
 	o.kubernetes.add(f)
+	f.StringVar(&o.slurm.File, "fill-slurm-conf", "", "slurm.conf, if it is not in its usual place")
+	command.DurationVar(f, &o.slurm.Poll, "fill-slurm-poll", slurm.DefaultPoll, "how often the agent asks Slurm for this node's allocation")
+	f.StringSliceVar(&o.slurm.GPUs, "fill-slurm-gpus", nil, "UUIDs or device files of this node's GPUs in Slurm's order, if sluice node show asks for them")
+	f.BoolVar(&o.slurm.Prolog, "fill-slurm-prolog", false, "trust that Slurm's Prolog runs sluice agent yield, although its text does not show that")
 }
 
 // apply checks the flags, and gives the agent its source of the allocation.
@@ -45,6 +52,12 @@ func (o *fillFlags) source(node string, log *slog.Logger) (fill.Source, error) {
 	switch workload.Guest(o.owner) {
 	case workload.GuestKubernetes:
 		return o.kubernetes.source(node, log)
+	case workload.GuestSlurm:
+		if o.slurm.Poll <= 0 || o.slurm.Poll > slurm.MaxPoll {
+			return nil, cli.Usagef("--fill-slurm-poll must be above 0s and at most %s", slurm.MaxPoll)
+		}
+		o.slurm.Node = node
+		return slurm.New(o.slurm)
 	}
 	return nil, cli.Usagef("--fill %q is not one of kubernetes, slurm", o.owner)
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/nvml"
+	"github.com/sluice-project/sluice/agent/fill"
+	"github.com/sluice-project/sluice/agent/fill/slurm"
 	"github.com/sluice-project/sluice/agent/offline"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
@@ -31,7 +33,8 @@ func agentYieldCommand(a *command.App) *cobra.Command {
 			"returns once they are gone, and clocks and power limits are restored. Sluice then\n" +
 			"starts nothing there during --for, while --pid lives, and while others use the\n" +
 			"GPUs. Its running jobs stay. The command needs root, but no agent and no server.\n" +
-			"In Slurm's Prolog a failure has exit code 0, as Slurm would drain the node.",
+			"In Slurm's Prolog a failure has exit code 0, as Slurm would drain the node.\n" +
+			"On a filled node, the Prolog clears only its job's GPUs.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.Claim.Prolog = a.Env("SLURM_SCRIPT_CONTEXT") == "prolog_slurmd"
 			err := o.run(a, cmd)
@@ -67,9 +70,24 @@ func (o *yieldOptions) run(a *command.App, cmd *cobra.Command) (err error) {
 	}
 	if o.Claim.Prolog {
 		o.Claim.By = fmt.Sprintf("slurm (job %s)", workload.OneLine(a.Env("SLURM_JOB_ID"), 20))
+		if needed := o.narrowToJob(a); !needed {
+			return nil
+		}
 	}
 	o.NewDriver = func() device.Driver { return nvml.New(nvml.Config{}) }
 	ctx, cancel := context.WithTimeout(cmd.Context(), o.limit)
 	defer cancel()
 	return offline.Yield(ctx, o.YieldRequest)
+}
+
+// narrowToJob limits a Prolog on a filled node to its job's GPUs. It reports false for a job without any.
+func (o *yieldOptions) narrowToJob(a *command.App) bool {
+	var layout fill.Layout
+	if len(o.GPUs) > 0 || shim.ReadJSON(o.DataDir, fill.LayoutFile, &layout) != nil {
+		return true
+	}
+	names := slurm.PrologGPUs(a.Env, layout.Gres)
+	o.Claim.Cards, o.Grace = layout.Clear(names), fill.Grace
+	o.Claim.By = "job " + workload.OneLine(a.Env("SLURM_JOB_ID"), 20)
+	return len(names) > 0
 }
