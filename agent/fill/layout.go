@@ -86,7 +86,13 @@ func (l Layout) resolveGres(number string) (uuids, maybe []string) {
 // KnowsGres reports whether each of Slurm's numbers leads to a GPU.
 func (l Layout) KnowsGres() bool {
 	if order := l.Gres.Order; len(order) > 0 {
-		return len(order) == l.Gres.Count && !slices.ContainsFunc(order, func(name string) bool { return len(l.resolvePlain(name)) != 1 })
+		distinct := map[string]bool{}
+		for _, name := range order {
+			if uuids := l.resolvePlain(name); len(uuids) == 1 {
+				distinct[uuids[0]] = true
+			}
+		}
+		return len(order) == l.Gres.Count && len(distinct) == len(order)
 	}
 	return l.Gres.Count == len(l.GPUs) && !slices.ContainsFunc(l.GPUs, func(g GPU) bool { return g.Partitioned })
 }

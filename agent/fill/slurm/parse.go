@@ -19,7 +19,7 @@ const maxGPUs = 1024
 // node is what `scontrol --details show node` prints.
 type node struct {
 	gres   fill.Gres
-	used   []string
+	used   int // It counts the allocated GPUs. Slurm names them only if they have a type.
 	closed string
 }
 
@@ -50,7 +50,13 @@ func parseNode(text string) (n node, err error) {
 	if n.gres.Count > 0 && len(parseGres(fields["GresUsed"])) == 0 {
 		return n, errors.New("scontrol does not show which GPUs are in use")
 	}
-	n.used = gpusIn(fields["GresUsed"])
+	for _, e := range parseGres(fields["GresUsed"]) {
+		if e.name == "gpu" {
+			n.used += e.count
+		} else {
+			n.used += min(e.count, 1)
+		}
+	}
 	return n, nil
 }
 
@@ -133,15 +139,15 @@ func parseJobs(text string) (jobs []job, err error) {
 }
 
 // jobGPUs reads `scontrol --details show job`. For the id of an array, that shows all of its tasks.
-func jobGPUs(text, id, node string) []string {
+func jobGPUs(text, id, node string) (gpus []string) {
 	within := false
 	for line := range strings.Lines(text) {
 		fields := guest.SlurmFields(line)
 		if strings.HasPrefix(line, "JobId=") {
 			within = fields["JobId"] == id
 		} else if within && strings.HasPrefix(strings.TrimSpace(line), "Nodes=") && guest.ListsHost(fields["Nodes"], node) {
-			return gpusIn(fields["GRES"])
+			gpus = append(gpus, gpusIn(fields["GRES"])...)
 		}
 	}
-	return nil
+	return gpus
 }

@@ -3,7 +3,6 @@ package slurm
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"time"
 
@@ -20,8 +19,8 @@ const (
 	MaxPoll = fill.MaxAge / 2
 	// prologEvery is how often the source checks that the Prolog makes miners yield.
 	prologEvery = 30 * time.Second
-	// maxLookups bounds the jobs that one reading asks about. A node may have hundreds without a GPU.
-	maxLookups = 16
+	// maxTries is how often one reading asks until node and jobs agree.
+	maxTries = 3
 )
 
 // Config says how the agent reaches Slurm.
@@ -78,17 +77,11 @@ func (s *Source) Run(ctx context.Context, host fill.Host) {
 
 func (s *Source) read(ctx context.Context) (fill.Allocation, error) {
 	a := fill.Allocation{Began: time.Now()}
-	out, err := s.scontrol(ctx, "", "--all", "--details", "show", "node", s.config.Node)
+	n, work, err := s.readNode(ctx)
 	if err != nil {
 		return a, err
 	}
-	n, err := parseNode(string(out))
-	if err != nil {
-		return a, err
-	}
-	if a.Work, err = s.work(ctx, n.used); err != nil {
-		return a, err
-	}
+	a.Work = work
 	a.Closed, a.Capacity, a.Gres = n.closed, n.gres.Count, n.gres
 	a.Gres.Order = s.config.GPUs
 	a.ReleaseDriver = n.closed != "" && len(a.Work) == 0
@@ -120,12 +113,37 @@ func (s *Source) fault(n node) error {
 	return nil
 }
 
-// work names the jobs on the used GPUs. A job that is ending keeps its GPUs, although Slurm has freed them.
-func (s *Source) work(ctx context.Context, used []string) (work []fill.Work, err error) {
-	if len(used)+len(s.gpus) == 0 {
+// readNode returns the node and its work. If the jobs do not explain the node's count of used GPUs, one has ended in
+// between, or Slurm hides it.
+func (s *Source) readNode(ctx context.Context) (n node, work []fill.Work, err error) {
+	for range maxTries {
+		out, err := s.scontrol(ctx, "", "--all", "--details", "show", "node", s.config.Node)
+		if err != nil {
+			return n, nil, err
+		}
+		if n, err = parseNode(string(out)); err != nil {
+			return n, nil, err
+		}
+		if work, err = s.work(ctx, n); err != nil || countGPUs(work) >= n.used {
+			return n, work, err
+		}
+	}
+	return n, append(work, fill.Work{Name: "a job", GPUs: []string{"gpu"}}), nil
+}
+
+func countGPUs(work []fill.Work) (count int) {
+	for _, w := range work {
+		count += len(w.GPUs)
+	}
+	return count
+}
+
+// work lists the jobs that have GPUs. A job that is ending keeps them, although Slurm has freed them.
+func (s *Source) work(ctx context.Context, n node) (work []fill.Work, err error) {
+	if n.used == 0 && len(s.gpus) == 0 {
 		return nil, nil
 	}
-	out, err := s.squeue(ctx, "", "--all", "--noheader", "--nodelist="+s.config.Node, "--sort=-S",
+	out, err := s.squeue(ctx, "", "--all", "--noheader", "--nodelist="+s.config.Node,
 		"--states=RUNNING,SUSPENDED,COMPLETING,CONFIGURING,STOPPED", "--format=%A %S %T %i")
 	if err != nil {
 		return nil, err
@@ -134,40 +152,25 @@ func (s *Source) work(ctx context.Context, used []string) (work []fill.Work, err
 	if err != nil {
 		return nil, err
 	}
-	unnamed, known := slices.Clone(used), map[run][]string{}
-	add := func(j job, gpus []string) {
+	known := map[run][]string{}
+	for _, j := range jobs {
+		gpus, looked := s.known(j)
+		if !looked {
+			out, err := s.scontrol(ctx, "", "--all", "--details", "show", "job", j.id)
+			if err != nil {
+				return nil, err
+			}
+			gpus = jobGPUs(string(out), j.id, s.config.Node)
+		}
 		known[j.run] = gpus
 		if len(gpus) > 0 {
 			work = append(work, fill.Work{Name: "job " + j.name, GPUs: gpus})
 		}
-		unnamed = slices.DeleteFunc(unnamed, func(gpu string) bool { return !j.ending && slices.Contains(gpus, gpu) })
-	}
-	var fresh []job
-	for _, j := range jobs {
-		if gpus, looked := s.known(j); looked {
-			add(j, gpus)
-		} else {
-			fresh = append(fresh, j)
-		}
-	}
-	for _, j := range fresh[:min(len(fresh), maxLookups)] {
-		if len(unnamed) == 0 {
-			break
-		}
-		out, err := s.scontrol(ctx, "", "--all", "--details", "show", "job", j.id)
-		if err != nil {
-			break // The job has just ended, or Slurm is slow. Only its name is missing then.
-		}
-		// A user writes parts of that text, so the node's own list must confirm it. It does so later for a job that has just begun.
-		gpus := jobGPUs(string(out), j.id, s.config.Node)
-		if !slices.ContainsFunc(gpus, func(gpu string) bool { return !slices.Contains(used, gpu) }) {
-			add(j, gpus)
-		}
-	}
-	if len(unnamed) > 0 {
-		work = append(work, fill.Work{Name: "a job", GPUs: unnamed})
 	}
 	s.gpus = known
+	if len(work)+n.used == 0 {
+		s.gpus = nil // The next reading needs no jobs.
+	}
 	return work, nil
 }
 

@@ -133,7 +133,7 @@ func (s *State) blameOwners(spec workload.Spec, err *workload.Error) *workload.E
 	if withheld == 0 {
 		return nil
 	}
-	return workload.FieldErrorf(workload.Invalid, "gang.gpus", "%s; %d more belong to Kubernetes or Slurm, and Sluice only mines there", err, withheld).
+	return workload.FieldErrorf(err.Kind, err.Field, "%s; %d more belong to Kubernetes or Slurm, and Sluice only mines there", err.Detail, withheld).
 		Hint("submit the work to that scheduler, or run a node's agent without --fill")
 }
 
