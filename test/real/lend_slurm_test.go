@@ -42,7 +42,7 @@ func TestLendToSlurm(t *testing.T) {
 		return
 	}
 	h := newHome(t)
-	lendErrand(h, startSlurm(h, ""))
+	lendErrand(h, startSlurm(h, 2, ""))
 }
 
 // linkSlurmDaemons makes the links that installing the packages would make.
@@ -51,14 +51,18 @@ func linkSlurmDaemons(h *home) {
 }
 
 // startSlurm starts Slurm with further lines in its slurm.conf, and waits until its nodes are idle.
-func startSlurm(h *home, settings string) realGuest {
+func startSlurm(h *home, gpus int, settings string) realGuest {
 	t := h.t
 	for _, dir := range []string{"/run/munge", "/run/slurm/state", "/var/lib/munge", "/var/log/munge"} {
 		check(t, os.MkdirAll(dir, 0o755))
 	}
 	linkSlurmDaemons(h)
-	conf := h.write("slurm.conf", slurmConf+settings)
-	h.write("gres.conf", fmt.Sprintf("Name=gpu File=%s\nName=gpu File=%s\n", h.write("gpu0", ""), h.write("gpu1", "")))
+	conf := h.write("slurm.conf", strings.ReplaceAll(slurmConf, "gpu:2", fmt.Sprint("gpu:", gpus))+settings)
+	var gres strings.Builder
+	for i := range gpus {
+		fmt.Fprintf(&gres, "Name=gpu File=%s\n", h.write(fmt.Sprint("gpu", i), ""))
+	}
+	h.write("gres.conf", gres.String())
 	h.env = append(h.env, "SLURM_CONF="+conf)
 	h.run("/usr/sbin/mungekey", "--keyfile", "/run/munge/key")
 	h.start("munged", "/usr/sbin/munged", "--foreground", "--force", "--key-file", "/run/munge/key")

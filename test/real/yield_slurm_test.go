@@ -43,10 +43,10 @@ func TestMinersYieldToSlurm(t *testing.T) {
 	h := newHome(t)
 	prolog := h.write("prolog", "#!/bin/sh\n")
 	check(t, os.Chmod(prolog, 0o755))
-	g := startSlurm(h, preemptingSlurm+"Prolog="+prolog+"\n")
+	g := startSlurm(h, 2, preemptingSlurm+"Prolog="+prolog+"\n")
 	alone := playWaves(h, func(time.Duration) {})
 
-	check(t, os.WriteFile(prolog, []byte(manualsProlog(h)), 0o755))
+	check(t, os.WriteFile(prolog, []byte(manualsProlog(h, "lending.md")), 0o755))
 	r := newLoanRig(h)
 	r.startAgents(g)
 	r.awaitUse("mining", guestNodes...)
@@ -89,8 +89,8 @@ lend: {to: slurm}
 }
 
 // manualsProlog returns the manual's script with the paths of this test.
-func manualsProlog(h *home) string {
-	page, err := os.ReadFile("../../docs/fleet/lending.md")
+func manualsProlog(h *home, name string) string {
+	page, err := os.ReadFile("../../docs/fleet/" + name)
 	check(h.t, err)
 	script := regexp.MustCompile("#!/bin/sh\n.*\n").Find(page)
 	return strings.NewReplacer("/usr/bin/sluice", binary, "/var/lib/sluice/agent", h.path("$SLURMD_NODENAME")).Replace(string(script))
@@ -135,18 +135,30 @@ func (c *campaign) play(h *home, wave []string) {
 		submitted := time.Now()
 		id := h.run("/usr/bin/sbatch", append(strings.Fields(options), "--parsable", "--output=/dev/null", "--wrap", program)...)
 		ids = append(ids, id)
-		h.until("the job with "+options+" runs", func() (bool, string) {
-			info, err := os.Stat(h.path("started-" + id))
-			if err == nil {
-				c.waits = append(c.waits, info.ModTime().Sub(submitted))
-			}
-			return err == nil, fmt.Sprint(err)
-		})
+		c.waits = append(c.waits, awaitStart(h, id, options).Sub(submitted))
 	}
-	c.preemptions += len(ids) - len(strings.Fields(h.run("/usr/bin/squeue", "--noheader", "--states=RUNNING", "--format=%i")))
+	c.preemptions += endWave(h, ids)
+}
+
+// awaitStart returns when a job has made its file.
+func awaitStart(h *home, id, options string) (at time.Time) {
+	h.until("the job with "+options+" runs", func() (bool, string) {
+		info, err := os.Stat(h.path("started-" + id))
+		if err == nil {
+			at = info.ModTime()
+		}
+		return err == nil, fmt.Sprint(err)
+	})
+	return at
+}
+
+// endWave cancels all jobs, and returns how many of them no longer ran.
+func endWave(h *home, ids []string) int {
+	stopped := len(ids) - len(strings.Fields(h.run("/usr/bin/squeue", "--noheader", "--states=RUNNING", "--format=%i")))
 	h.run("/usr/bin/scancel", ids...)
 	h.until("the wave has ended", func() (bool, string) {
 		left := h.run("/usr/bin/squeue", "--noheader")
 		return left == "", left
 	})
+	return stopped
 }
