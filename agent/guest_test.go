@@ -19,6 +19,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
+	"github.com/sluice-project/sluice/agent/device/health"
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/guest"
 	"github.com/sluice-project/sluice/agent/runner/shim"
@@ -383,4 +384,18 @@ func handBackUnderFaults(t *testing.T, library string, seed int) {
 		n.g.with(func() { back = !n.g.open && !n.g.fenced && len(n.g.pods) == 0 })
 		return back && n.lendable() == 2
 	})
+}
+
+func TestMinersLeaveANodeThatCannotBeLentForWaitingWork(t *testing.T) {
+	t.Parallel()
+	n := newLentNode(t, buildNVML(t))
+	n.start()
+	withService := func(p *workload.NodePlan) { p.Guest = &workload.GuestOrder{Grace: time.Minute} }
+	n.l.send(private, withService, minerOf(0, 5))
+	n.l.await("started", "n1/0", 5)
+	n.g.with(func() { n.g.waiting = []*fakePod{{id: "chat"}} })
+	n.agent.Call(t.Context(), func() { n.agent.supervision.Step("n1/1", "GPU-b", health.Told{Code: "xid-79", Action: health.Service}) })
+	if got, want := n.l.await("stopped", "n1/0", 5).Note, "n1/0 is used by kubernetes (its waiting work)"; !strings.HasPrefix(got, want) {
+		t.Errorf("got the note %q, want %q", got, want)
+	}
 }

@@ -253,7 +253,7 @@ func (w *world) roomFor(spec workload.Spec) (nodes []*node) {
 	for _, n := range w.nodes {
 		free := 0
 		for _, m := range n.machines {
-			if m.kind == workload.GPU && m.sound() && !m.trains() && !m.awaitsGangTurn() && !m.parkedByOrder() && m.takesJobs() {
+			if m.kind == workload.GPU && n.owner == nil && m.sound() && !m.trains() && !m.awaitsGangTurn() && !m.parkedByOrder() && m.takesJobs() {
 				free++
 			}
 		}

@@ -45,6 +45,7 @@ func (w *world) judgeThroughout() {
 		w.checkRamps()
 		w.checkNotices()
 		w.checkRenters()
+		w.checkOwners()
 		if w.leader != nil {
 			w.checkDevices()
 			w.checkJobs()

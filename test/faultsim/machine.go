@@ -85,6 +85,7 @@ type machine struct {
 	// A hot one lacks cooling, and an unheard one works on without answering its agent.
 	hot, unheard     bool
 	rented           bool          // Somebody else uses it.
+	allocated        float64       // Its owner's work draws so many watts.
 	cleanup, cleanAt time.Duration // The driver needs this long to free a job's memory, and is done then.
 	// firmware is nil unless the machine mines without a process of Sluice's.
 	firmware *firmware
@@ -162,6 +163,8 @@ func (m *machine) does() mode {
 	switch {
 	case m.n.off || m.unplugged:
 		return mode{}
+	case m.allocated > 0:
+		return mode{0, m.allocated}
 	case m.trains():
 		return mode{0, m.train}
 	case order == nil:

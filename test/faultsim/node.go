@@ -31,6 +31,7 @@ type node struct {
 	rack     workload.RackName
 	machines []*machine
 	guest    *service
+	owner    *owner
 	added    time.Duration // added is when it was installed at its site.
 	boot     int
 	bootedAt time.Duration // when the boot clock was 0
@@ -170,6 +171,7 @@ func (n *node) kill() {
 	}
 	n.w.tracef("%s agent dies", n.id)
 	n.up, n.paused = false, 0
+	n.forgetOwner()
 	if l := n.link; l != nil {
 		l.closeAgent()
 	}
@@ -295,6 +297,9 @@ func (n *node) connect(instance int) {
 	}
 	n.identify(s.View(), &reg)
 	reg.Devices = s.View().LoggableDevices(reg.Devices)
+	if n.owner != nil {
+		reg.Drivers = []workload.DriverStatus{{Driver: workload.CheckFill, State: workload.DriverOK}}
+	}
 	if n.guest != nil {
 		reg.Drivers = []workload.DriverStatus{{Driver: string(workload.GuestSlurm), State: workload.DriverOK, Devices: len(n.machines)}}
 	}

@@ -25,6 +25,10 @@ func (w *world) drawRenter() {
 
 // reportRenters tells the reconciler of the rented GPUs, and the leader what follows from that.
 func (n *node) reportRenters() {
+	if n.owner != nil {
+		n.readOwner()
+		return
+	}
 	uses, lingers := map[workload.DeviceID]reconcile.OtherUse{}, false
 	for _, m := range n.machines {
 		if m.rented {

@@ -47,7 +47,7 @@ func (n *node) recordWork(samples []workload.Sample) {
 
 func (m *machine) activity() worklog.Activity {
 	if !m.busy() {
-		return worklog.Activity{}
+		return worklog.Activity{Allocated: m.device.Allocated()}
 	}
 	run := m.n.metas[m.proc.run.ID]
 	activity := worklog.Activity{Use: run.Kind, Epoch: run.Epochs[slices.Index(run.Devices, m.device.ID)]}

@@ -91,7 +91,9 @@ func (s *State) Emptied(n Node) bool {
 // OthersOn names the work of others on the first of a node's GPUs that has any, or returns "".
 func (s *State) OthersOn(n Node) string {
 	for _, id := range n.Devices {
-		if d := s.Devices.At(id); d.Kind == workload.GPU && d.Use.Kind != workload.Offline && d.Foreign != "" {
+		d := s.Devices.At(id)
+		onlyClosed := d.Filled() && d.Defies.Cause == "" // Its owner keeps miners away, as by a cordon.
+		if d.Kind == workload.GPU && d.Use.Kind != workload.Offline && d.Foreign != "" && !onlyClosed {
 			return d.Foreign
 		}
 	}
