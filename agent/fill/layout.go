@@ -2,10 +2,11 @@ package fill
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/sluice-project/sluice/agent/device/nvml/devfs"
 )
 
 // LayoutFile holds a filled node's Layout, in the agent's data directory. Slurm's Prolog reads it without an agent.
@@ -38,8 +39,6 @@ type Gres struct {
 // GresPrefix begins the name of a GPU by its number in Slurm.
 const GresPrefix = "gres/"
 
-var deviceFile = regexp.MustCompile(`^(?:/dev/)?nvidia([0-9]+)(?:/.*)?$`)
-
 // Resolve returns the UUIDs that a name stands for, or none if it is unknown. The name may also mean those in maybe.
 // It is a UUID or an index, each with or without a replica's "::N", a device file, a number in Slurm, or AllGPUs.
 func (l Layout) Resolve(name string) (uuids, maybe []string) {
@@ -54,9 +53,8 @@ func (l Layout) resolvePlain(name string) (uuids []string) {
 	if i := slices.IndexFunc(l.GPUs, func(g GPU) bool { return g.UUID == name && g.Partitioned }); i >= 0 {
 		name = strconv.Itoa(l.GPUs[i].Index)
 	}
-	file := deviceFile.FindStringSubmatch(name)
 	for _, g := range l.GPUs {
-		named := name == AllGPUs || name == g.UUID || name == strconv.Itoa(g.Index) || (file != nil && file[1] == strconv.Itoa(g.Minor))
+		named := name == AllGPUs || name == g.UUID || name == strconv.Itoa(g.Index) || devfs.NamesCard(name, g.Minor)
 		if named && !g.Partitioned {
 			uuids = append(uuids, g.UUID)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/agent/fill"
 	"github.com/sluice-project/sluice/agent/guest"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/cuda"
 	"github.com/sluice-project/sluice/workload/pace"
 )
 
@@ -190,7 +191,7 @@ func PrologGPUs(env func(string) string, gres fill.Gres) []string {
 	switch {
 	case list != "":
 		return numbers(list)
-	case gres.Shared || gres.Count == 0 || env("CUDA_VISIBLE_DEVICES") != "":
+	case gres.Shared || gres.Count == 0 || env(cuda.VarVisible) != "":
 		return []string{fill.AllGPUs}
 	}
 	return nil
