@@ -15,7 +15,7 @@ var verdictTexts = map[workload.Verdict]string{
 // troubleOf names the first thing that is wrong with a device. It is empty if nothing is.
 func troubleOf(g *sluicev1.Gpu) string {
 	verdict, use := workload.Verdict(g.Verdict), workload.UseKind(g.Use)
-	allocated := use == workload.Training && g.Job == ""
+	allocated := use == workload.Training && g.Job == "" && g.Reason == string(workload.CodeForeign)
 	yielded := g.Kind == string(workload.GPU) && (use == workload.Parked || allocated) && g.Foreign != "" // The work of others is no trouble.
 	switch {
 	case g.Failure.GetText() != "":

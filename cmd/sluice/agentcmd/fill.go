@@ -27,7 +27,8 @@ func (o *fillFlags) add(f *pflag.FlagSet) {
 	o.kubernetes.add(f)
 	f.StringVar(&o.slurm.File, "fill-slurm-conf", "", "slurm.conf, if it is not in its usual place")
 	command.DurationVar(f, &o.slurm.Poll, "fill-slurm-poll", slurm.DefaultPoll, "how often the agent asks Slurm for this node's allocation")
-	f.StringSliceVar(&o.slurm.GPUs, "fill-slurm-gpus", nil, "UUIDs or device files of this node's GPUs in Slurm's order, if sluice node show asks for them")
+	f.StringSliceVar(&o.slurm.GPUs, "fill-slurm-gpus", nil,
+		"UUIDs or device files of this node's GPUs in Slurm's order, if sluice node show asks for them")
 	f.BoolVar(&o.slurm.Prolog, "fill-slurm-prolog", false, "trust that Slurm's Prolog runs sluice agent yield, although its text does not show that")
 }
 

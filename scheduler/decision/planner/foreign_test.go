@@ -77,7 +77,7 @@ func TestAGPUWithAForeignProcessParksInsteadOfChangingItsWork(t *testing.T) {
 		p := state.Plan{Moves: []state.Move{stays, parks, {Device: dev, Use: workload.Use{Kind: workload.Mining, Option: "RVN"}}},
 			Starts: []state.Start{{Job: id, Devices: []state.Seat{{Device: dev}}}}}
 		w.composed().parkForeign(&p)
-		expect.Equal(t, "moves", p.Moves, []state.Move{stays, parks, {Device: dev, Use: rest, Work: state.Work{Watts: 20}, Reason: whyForeign(d)}})
+		expect.Equal(t, "moves", p.Moves, []state.Move{stays, parks, {Device: dev, Use: rest, Work: state.Work{Watts: 20}, Reason: d.WhyForeign()}})
 		expect.Equal(t, "starts", len(p.Starts), 0)
 	}
 }
