@@ -1,8 +1,10 @@
 package device
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	cdi "tags.cncf.io/container-device-interface/specs-go"
 
@@ -16,8 +18,30 @@ type Access struct {
 	Nodes, Foreign []string
 	// Readable are further paths that a confined workload must be able to read.
 	Readable []string
+	// SearchDir has the driver's libraries and programs, if the system's folders lack them. A container gets Files instead.
+	SearchDir string
 	// Files finds what a container needs besides Nodes. It is nil if that is nothing.
 	Files FindFiles
+}
+
+// WithSearchDir returns an environment whose paths for libraries and programs end with an Access.SearchDir.
+func WithSearchDir(env []string, dir string) []string {
+	if dir == "" {
+		return env
+	}
+	for _, prefix := range []string{"LD_LIBRARY_PATH=", "PATH="} {
+		var others []string
+		path := dir
+		for _, variable := range env {
+			if value, found := strings.CutPrefix(variable, prefix); found {
+				path = strings.TrimPrefix(value+":"+dir, ":")
+			} else {
+				others = append(others, variable)
+			}
+		}
+		env = append(others, prefix+path)
+	}
+	return env
 }
 
 // FindFiles returns the files that a container with these devices needs. It searches the node's disk.
@@ -61,6 +85,7 @@ func (s *Set) Access(ctx context.Context, ids []workload.DeviceID) (Access, erro
 		all.Nodes = append(all.Nodes, a.Nodes...)
 		all.Foreign = append(all.Foreign, a.Foreign...)
 		all.Readable = append(all.Readable, a.Readable...)
+		all.SearchDir = cmp.Or(all.SearchDir, a.SearchDir)
 		if a.Files != nil {
 			all.Files = a.Files
 		}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -79,6 +80,9 @@ func (r *Runner) compile(spec Spec) (shim.Spec, error) {
 		file.Env = append(file.Env, "SLUICE_INPUTS="+dir)
 	}
 	file.Env = slices.Concat(file.Env, cacheEnv, spec.Env)
+	if spec.Image == "" {
+		file.Env = device.WithSearchDir(file.Env, spec.Access.SearchDir)
+	}
 	return file, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -53,6 +54,13 @@ func (d *Driver) Access(ctx context.Context, uuids []string) (device.Access, err
 		// A reload of the driver leaves the node without its module. A site without the tool loads it otherwise.
 		_ = d.modprobe(ctx, loadUnifiedMemory)
 		a.Readable, a.Files = []string{"/run/nvidia-persistenced"}, d.host().Files
+	}
+	if root := d.host().driverRoot(); root.path != "" && len(uuids) > 0 {
+		var err error
+		if a.SearchDir, err = d.host().searchDir(); err != nil {
+			return device.Access{}, err
+		}
+		a.Readable = append(a.Readable, a.SearchDir, filepath.Join(root.path, "usr"))
 	}
 	return a, nil
 }
@@ -137,9 +145,12 @@ func (d *Driver) ensure(ctx context.Context, n node) error {
 }
 
 func (d *Driver) modprobe(ctx context.Context, args []string) error {
+	if d.pool.released.Load() {
+		return errReleased
+	}
 	ctx, cancel := context.WithTimeout(ctx, modprobeTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, d.config.Modprobe, args...)
+	cmd := exec.CommandContext(ctx, d.host().driverRoot().program(d.config.Modprobe), args...)
 	cmd.WaitDelay = time.Second
 	return cmd.Run()
 }

@@ -128,7 +128,7 @@ func hasEmptyEntry(e cdi.ContainerEdits) bool {
 // generatedFiles sorts the generator's mounts into libraries and other files. The generator leaves links
 // and the loader's cache to a program of the toolkit, which a node need not have.
 func (h Host) generatedFiles() (device.Files, error) {
-	mounts, err := generateMounts(h.root())
+	mounts, err := generateMounts(cmp.Or(h.driverRoot().path, h.root()))
 	if err != nil {
 		return device.Files{}, workload.Errorf(workload.Unavailable, "the driver's files for containers were not found: %w", err).
 			Hint("install the driver again, or run nvidia-ctk cdi generate --output=/etc/cdi/nvidia.yaml")

@@ -65,6 +65,7 @@ type Driver struct {
 	fresh   device.Probe  // see opens
 	main    *process      // under turn; nil when there is none
 	waking  *wakeup       // under turn; it brings the next main helper
+	tried   driverRoot    // under turn; the last opening found it
 	capping sync.Mutex    // held while a power limit changes
 
 	mu     sync.Mutex
@@ -156,7 +157,7 @@ func New(config Config) *Driver {
 	}
 	d := &Driver{config: config, turn: make(chan struct{}, 1), gpus: map[string]*gpu{}, stuck: map[int]bool{}}
 	d.limits.GPUs = map[string]savedLimit{}
-	d.pool.argv, d.pool.env = config.Helper, config.Env
+	d.pool.argv, d.pool.env, d.pool.host = config.Helper, config.Env, d.host()
 	if own && !Built { // this program would be no help to itself
 		d.absent, d.again = openState(notBuilt, accessOK), config.Now().Add(100*365*24*time.Hour)
 	}
@@ -228,11 +229,14 @@ func (d *Driver) ready(ctx context.Context) error {
 	switch {
 	case closed:
 		return errClosed
-	case absent != nil && d.config.Now().Before(again):
+	case d.pool.released.Load():
+		return errReleased
+	case absent != nil && d.config.Now().Before(again) && d.host().driverRoot() == d.tried:
 		return absent
 	case d.main != nil && !d.main.gone && d.main.open:
 		return nil
 	}
+	d.tried = d.host().driverRoot()
 	r, err := d.open(ctx)
 	d.mu.Lock()
 	defer d.mu.Unlock()

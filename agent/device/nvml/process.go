@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -34,9 +35,11 @@ const maxStuck = 8
 
 // pool starts helpers and remembers those that will not die.
 type pool struct {
-	argv  []string
-	env   []string
-	stuck atomic.Int64 // started and not yet reaped
+	argv     []string
+	env      []string
+	host     Host
+	released atomic.Bool  // No helper starts while it is set.
+	stuck    atomic.Int64 // started and not yet reaped
 }
 
 func (p *pool) start() (*process, error) {
@@ -45,6 +48,13 @@ func (p *pool) start() (*process, error) {
 	}
 	if p.stuck.Load() >= maxStuck {
 		return nil, workload.Errorf(workload.Unavailable, "nvml: %d helper processes are stuck in the kernel driver", maxStuck).Hint("drain and reboot the node")
+	}
+	if p.released.Load() {
+		return nil, errReleased
+	}
+	searchDir, err := p.host.searchDir()
+	if err != nil {
+		return nil, err
 	}
 	// Pipes of our own: deadlines work on them, and nothing reads behind us.
 	inRead, inWrite, err := os.Pipe()
@@ -61,6 +71,7 @@ func (p *pool) start() (*process, error) {
 	cmd.Stdin, cmd.Stdout = inRead, outWrite
 	// The helper is as small as it can be: it holds nothing worth a big heap.
 	cmd.Env = append(append(os.Environ(), "GOGC=50", "GOMAXPROCS=1", "GOMEMLIMIT=16MiB"), p.env...)
+	cmd.Env = device.WithSearchDir(cmd.Env, searchDir)
 	// A signal from the terminal is for the agent, which ends its helper.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	err = cmd.Start()

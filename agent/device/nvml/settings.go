@@ -89,11 +89,19 @@ func (d *Driver) Reset(ctx context.Context, uuid string) error {
 		return err
 	}
 	defer give()
+	if d.pool.released.Load() {
+		return errReleased
+	}
+	searchDir, err := d.host().searchDir()
+	if err != nil {
+		return err
+	}
 	d.dropHelper()
 	ctx, cancel := context.WithTimeout(ctx, resetLimit)
 	defer cancel()
 	argv := append(append([]string(nil), d.config.ResetCommand...), uuid)
-	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	cmd := exec.CommandContext(ctx, d.host().driverRoot().program(argv[0]), argv[1:]...)
+	cmd.Env = device.WithSearchDir(cmd.Environ(), searchDir)
 	cmd.WaitDelay = time.Second
 	out, err := cmd.CombinedOutput()
 	if err != nil {

@@ -102,7 +102,11 @@ func Measure(ctx context.Context, m Measurement) (e rate.Trial, end string, err 
 		if err != nil {
 			return e, "", err
 		}
-		env = append(env, more...)
+		access, err := m.Devices.Access(ctx, []workload.DeviceID{m.Device.ID})
+		if err != nil {
+			return e, "", err
+		}
+		env = device.WithSearchDir(append(env, more...), access.SearchDir)
 		if m.Order.PowerCap > 0 {
 			if _, err := m.Devices.SetPowerCap(ctx, m.Device.ID, m.Order.PowerCap); err != nil {
 				return e, "", err
