@@ -129,6 +129,7 @@ var forbidden = []struct {
 	{"scheduler", []string{"scheduler/format/ical"}, []string{"github.com/arran4/", "github.com/teambition/"}, "calendar files are read in scheduler/format/ical"},
 	{"scheduler", []string{"scheduler/model/config"}, []string{"github.com/rickar/"}, "holidays are known in scheduler/model/config"},
 	{"agent", []string{"agent/device/nvml"}, []string{"github.com/NVIDIA/"}, "NVML lives in agent/device/nvml"},
+	{"agent", []string{"agent/fill/kubernetes"}, []string{"k8s.io/", "github.com/containerd/"}, "the kubelet and NRI live in agent/fill/kubernetes"},
 	{"scheduler", nil, []string{"github.com/NVIDIA/"}, "the scheduler builds without cgo"},
 	{"agent", []string{"agent/runner/oci"}, []string{"oras.land/"}, "registries are spoken to in agent/runner/oci"},
 	{"cmd", nil, []string{"oras.land/"}, "registries are spoken to in agent/runner/oci"},

@@ -5,15 +5,32 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/fill"
-	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/agent/fill/kubernetes"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // kubernetesFlags say how the agent reaches the Kubernetes that owns its node.
-type kubernetesFlags struct{}
+type kubernetesFlags struct{ config kubernetes.Config }
 
-func (*kubernetesFlags) add(*pflag.FlagSet) {}
+func (k *kubernetesFlags) add(f *pflag.FlagSet) {
+	c := &k.config
+	f.StringVar(&c.Kubeconfig, "kubeconfig", "", "kubeconfig for --fill kubernetes; default: the account of the agent's pod")
+	f.StringVar(&c.KubeletDir, "kubelet-dir", "/var/lib/kubelet", "root directory of the kubelet, for --fill kubernetes")
+	f.StringVar(&c.NRISocket, "nri-socket", "/var/run/nri/nri.sock", "NRI socket of the container runtime, for --fill kubernetes")
+	f.BoolVar(&c.NRIRequired, "nri-required", false, "do not mine if the container runtime has no NRI")
+}
 
-func (*kubernetesFlags) source(string, *slog.Logger) (fill.Source, error) {
-	return nil, cli.Usagef("--fill kubernetes is not part of this build")
+func (k *kubernetesFlags) source(node string, log *slog.Logger) (fill.Source, error) {
+	k.config.Node, k.config.Log = node, log
+	return kubernetes.New(k.config)
+}
+
+// ownNodeName returns the node's name in Sluice. A DaemonSet can pass only the name in Kubernetes.
+func ownNodeName(conf agent.Config) workload.NodeID {
+	if conf.Fill.Owner != workload.GuestKubernetes {
+		return conf.Node
+	}
+	return workload.NodeID(kubernetes.NodeName(string(conf.Node)))
 }
