@@ -28,6 +28,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/setup"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/auth/identity/enroll"
+	"github.com/sluice-project/sluice/scheduler/auth/nodesecret"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/payout"
 )
@@ -35,7 +36,7 @@ import (
 // Command returns the command `sluice agent`.
 func Command(a *command.App) *cobra.Command {
 	var conf agent.Config
-	var node, site, hall, rack, token, places string
+	var node, site, hall, rack, token, secret, places string
 	var logs command.LogFlags
 	var simStartup startup.Phases
 	var simulate, miners, serialPorts, shares []string
@@ -109,6 +110,10 @@ func Command(a *command.App) *cobra.Command {
 				conf.Interface = interfaceOf(conf.Address)
 			}
 			conf.SessionChanged = setup.SessionRecorder(conf.DataDir)
+			conf.Node = ownNodeName(conf)
+			if token, err = joinToken(cmd.Context(), conf, token, nodesecret.File(secret)); err != nil {
+				return err
+			}
 			return Run(cmd.Context(), conf, token)
 		},
 	}
@@ -123,6 +128,7 @@ func Command(a *command.App) *cobra.Command {
 	addDataDirFlag(cmd, &conf.DataDir)
 	f.StringSliceVar(&conf.Servers, "servers", []string{"127.0.0.1:7070"}, "gRPC addresses of the scheduler's servers")
 	f.StringVar(&token, "join-token", "", `join token for the first start; "sluice node join" sets it for you`)
+	f.StringVar(&secret, "node-secret-file", "", "file with the servers' node secret, instead of a join token")
 	f.StringArrayVar(&simulate, "sim", nil, "simulated devices, as COUNTxMODEL, such as '4xRTX 3080'; repeat for more")
 	f.DurationVar(&simStartup.Start, "sim-start", 0, "how long a simulated device has no hashrate after its miner starts")
 	f.DurationVar(&simStartup.Tune, "sim-tune", 0, "how long a simulated device tunes at a lower hashrate after its start")

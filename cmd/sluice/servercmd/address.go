@@ -14,7 +14,7 @@ const addressInterval = 5 * time.Second
 
 // runAtDynamicAddress runs a server at the machine's current IP address. It ends when that changes, because
 // the log, etcd and the certificate take their address at the start.
-func runAtDynamicAddress(ctx context.Context, conf scheduler.Config) error {
+func runAtDynamicAddress(ctx context.Context, conf scheduler.Config, unattended unattendedFlags) error {
 	configured := conf.Advertise
 	conf.Advertise = setup.CurrentAddress(ctx, configured, conf.Join)
 	conf.Hostname = setup.Hostname()
@@ -28,5 +28,5 @@ func runAtDynamicAddress(ctx context.Context, conf scheduler.Config) error {
 			}
 		}
 	}()
-	return runServer(ctx, conf)
+	return runServer(ctx, conf, unattended)
 }

@@ -31,6 +31,7 @@ func Command(a *command.App) *cobra.Command {
 	var notices, backups string
 	var election time.Duration
 	var dynamic bool
+	var unattended unattendedFlags
 	cmd := &cobra.Command{
 		Use: "server", Short: "Run a scheduler server", Args: cobra.NoArgs,
 		Long: "Run a scheduler server.\n\n" +
@@ -72,9 +73,9 @@ func Command(a *command.App) *cobra.Command {
 			}
 			conf.Log, conf.Version, conf.Timers = log, release.Version(), raftlog.TimersFor(election)
 			if dynamic {
-				return runAtDynamicAddress(cmd.Context(), conf)
+				return runAtDynamicAddress(cmd.Context(), conf, unattended)
 			}
-			return runServer(cmd.Context(), conf)
+			return runServer(cmd.Context(), conf, unattended)
 		},
 	}
 	f := cmd.Flags()
@@ -118,6 +119,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&conf.Login.URL, "public-url", "", "address of the dashboard as browsers reach it, behind a proxy with TLS")
 	f.StringVar(&conf.Postgres, "postgres", "", "PostgreSQL database that gets a copy of the books, such as postgres://sluice@db.example/finance; the password comes from SLUICE_POSTGRES_PASSWORD")
 	f.DurationVar(&election, "election-timeout", raftlog.ShippedElection, "how long the servers wait for a silent leader before an election; use the same value on all servers")
+	unattended.add(f)
 	logs.Add(f)
 	return cmd
 }
@@ -146,7 +148,7 @@ const (
 	maxElectionTimeout = 5 * time.Second
 )
 
-func runServer(ctx context.Context, conf scheduler.Config) error {
+func runServer(ctx context.Context, conf scheduler.Config, unattended unattendedFlags) error {
 	conf.Etcd.Password, conf.Login.Secret, conf.PostgresPassword = os.Getenv("SLUICE_ETCD_PASSWORD"), os.Getenv("SLUICE_OIDC_SECRET"), os.Getenv("SLUICE_POSTGRES_PASSWORD")
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -163,7 +165,9 @@ func runServer(ctx context.Context, conf scheduler.Config) error {
 	// The agent of a rig starts as soon as its server is ready, and fails if its token is not known
 	// yet. Only a server with its own etcd may wait for that: others depend on further machines.
 	readyLater := first.Admin != "" && len(conf.Etcd.Endpoints) == 0
+	founded := make(chan struct{})
 	go func() {
+		defer close(founded)
 		if readyLater {
 			defer command.NotifyReady()
 		}
@@ -175,6 +179,12 @@ func runServer(ctx context.Context, conf scheduler.Config) error {
 		}
 		if err := s.TakeFirst(ctx, first); err != nil && ctx.Err() == nil {
 			conf.Log.Error("the first policy is not in force", "err", err, "next", workload.NextOf(err))
+		}
+	}()
+	go func() {
+		<-founded
+		if err := unattended.run(ctx, s, conf); err != nil {
+			cancel(err)
 		}
 	}()
 	if !readyLater {
