@@ -52,7 +52,7 @@ clients:
 	@$(PRIVATE) for system in $(CLIENTS); do \
 	  CGO_ENABLED=0 GOOS=$${system%/*} GOARCH=$${system#*/} $(GO) build -o "$(OUT)/$${system/\//-}/" ./cmd/sluice || exit; done
 
-## packages: a release, into dist/: deb and rpm for ARCHES, archives and images for CLIENTS, checksums (ARCHES=amd64 CLIENTS= for the least)
+## packages: a release, into dist/: deb, rpm, Helm chart and its image for ARCHES, archives and images for CLIENTS, checksums (ARCHES=amd64 CLIENTS= for the least)
 ARCHES ?= amd64 arm64
 packages:
 	@$(PRIVATE) OUT="$(OUT)" ARCHES="$(ARCHES)" CLIENTS="$(CLIENTS)" deploy/packages/build

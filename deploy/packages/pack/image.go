@@ -21,6 +21,7 @@ type file struct {
 	mode int64
 	uid  int
 	data []byte
+	link string // It is the target of a symbolic link.
 }
 
 // archive is a tar whose bytes depend on nothing but its content.
@@ -31,6 +32,9 @@ func archive(files []file, at time.Time) ([]byte, error) {
 		h := &tar.Header{Name: f.name, Mode: f.mode, Uid: f.uid, Gid: f.uid, Size: int64(len(f.data)), ModTime: at, Typeflag: tar.TypeReg, Format: tar.FormatUSTAR}
 		if f.name[len(f.name)-1] == '/' {
 			h.Typeflag = tar.TypeDir
+		}
+		if f.link != "" {
+			h.Typeflag, h.Linkname = tar.TypeSymlink, f.link
 		}
 		if err := w.WriteHeader(h); err != nil {
 			return nil, err
@@ -43,6 +47,16 @@ func archive(files []file, at time.Time) ([]byte, error) {
 		return nil, err
 	}
 	return b.Bytes(), nil
+}
+
+func compress(data []byte) ([]byte, error) {
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	if _, err := z.Write(data); err != nil {
+		return nil, err
+	}
+	err := z.Close()
+	return packed.Bytes(), err
 }
 
 // descriptor names a blob, as the image specification has it.
@@ -98,8 +112,8 @@ type runConfig struct {
 }
 
 // imageOf is an archive of an OCI image layout with one layer: the program, the
-// authorities, the licences and its data directory.
-func imageOf(program, version, roots, licenses string, at time.Time) ([]byte, error) {
+// authorities, the licences and its data directory. With a C compiler it also has runtimeFiles.
+func imageOf(program, version, roots, licenses, compiler string, at time.Time) ([]byte, error) {
 	binary, err := os.ReadFile(program)
 	if err != nil {
 		return nil, err
@@ -122,7 +136,13 @@ func imageOf(program, version, roots, licenses string, at time.Time) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
-	layer, err := archive([]file{
+	var runtime []file
+	if compiler != "" {
+		if runtime, err = runtimeFiles(program, compiler); err != nil {
+			return nil, err
+		}
+	}
+	layer, err := archive(append([]file{
 		{name: "etc/", mode: 0o755},
 		{name: "etc/passwd", mode: 0o644, data: []byte("root:x:0:0::/:\nsluice:x:10001:10001::/var/lib/sluice:\n")},
 		{name: "etc/group", mode: 0o644, data: []byte("root:x:0:\nsluice:x:10001:\n")},
@@ -135,19 +155,12 @@ func imageOf(program, version, roots, licenses string, at time.Time) ([]byte, er
 		{name: "usr/share/doc/sluice/copyright", mode: 0o644, data: copyright},
 		{name: "var/", mode: 0o755}, {name: "var/lib/", mode: 0o755},
 		{name: "var/lib/sluice/", mode: 0o700, uid: user}, {name: "var/lib/sluice/server/", mode: 0o700, uid: user},
-	}, at)
+	}, runtime...), at)
 	if err != nil {
 		return nil, err
 	}
-	var packed bytes.Buffer
-	z, err := gzip.NewWriterLevel(&packed, gzip.BestCompression)
+	packed, err := compress(layer)
 	if err != nil {
-		return nil, err
-	}
-	if _, err := z.Write(layer); err != nil {
-		return nil, err
-	}
-	if err := z.Close(); err != nil {
 		return nil, err
 	}
 	created := at.Format(time.RFC3339)
@@ -163,7 +176,7 @@ func imageOf(program, version, roots, licenses string, at time.Time) ([]byte, er
 		return nil, err
 	}
 	image, err := l.add("application/vnd.oci.image.manifest.v1+json", manifest{SchemaVersion: 2, MediaType: "application/vnd.oci.image.manifest.v1+json", Config: &config,
-		Layers: []descriptor{l.blob("application/vnd.oci.image.layer.v1.tar+gzip", packed.Bytes())}, Annotations: about})
+		Layers: []descriptor{l.blob("application/vnd.oci.image.layer.v1.tar+gzip", packed)}, Annotations: about})
 	if err != nil {
 		return nil, err
 	}
