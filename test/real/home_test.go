@@ -154,3 +154,12 @@ func (h *home) until(what string, reached func() (bool, string)) {
 	h.t.Helper()
 	wait.Until(h.t, what, reached, wait.Within(timeout), wait.Backoff(500*time.Millisecond))
 }
+
+// succeeds repeats a program until it succeeds.
+func (h *home) succeeds(what, program string, args ...string) {
+	h.t.Helper()
+	h.until(what, func() (bool, string) {
+		_, stderr, err := h.try(program, args...)
+		return err == nil, stderr
+	})
+}

@@ -120,12 +120,16 @@ func busyboxImage(t *testing.T) string {
 
 func kubeconfig(h *home, name, token string) string {
 	return h.write(name, fmt.Sprintf(`{"apiVersion": "v1", "kind": "Config", "current-context": "c",
-"clusters": [{"name": "c", "cluster": {"server": "https://127.0.0.1:6443", "insecure-skip-tls-verify": true}}],
+"clusters": [{"name": "c", "cluster": {"server": "https://127.0.0.1:443", "insecure-skip-tls-verify": true}}],
 "users": [{"name": "u", "user": {"token": %q}}], "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}]}`, token))
 }
 
-// startKubernetes starts a control plane without controllers, and each node's containerd.
-func startKubernetes(t *testing.T, h *home) (apiServer *process, admin string) {
+// apiServiceAddress is where pods find the API server: the first address of the range for Services.
+const apiServiceAddress = "203.0.113.1"
+
+// startControlPlane starts etcd, the API server and the scheduler, and writes the pods' network.
+func startControlPlane(h *home, network, withoutAdmission string) (apiServer *process, admin string) {
+	t := h.t
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	check(t, err)
 	der, err := x509.MarshalECPrivateKey(key)
@@ -136,12 +140,21 @@ func startKubernetes(t *testing.T, h *home) (apiServer *process, admin string) {
 
 	h.start("etcd", "etcd", "--data-dir=/run/etcd")
 	apiServer = h.start("apiserver", "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--cert-dir="+h.path("certs"), "--advertise-address="+machineAddress,
-		"--token-auth-file="+h.write("tokens.csv", "admin,admin,1,system:masters\n"), "--authorization-mode=RBAC", "--service-cluster-ip-range=10.0.0.0/24",
+		"--token-auth-file="+h.write("tokens.csv", "admin,admin,1,system:masters\n"), "--authorization-mode=RBAC", "--service-cluster-ip-range=203.0.113.0/24",
 		"--service-account-issuer=test", "--service-account-key-file="+keyFile, "--service-account-signing-key-file="+keyFile,
-		"--disable-admission-plugins=ServiceAccount,TaintNodesByCondition")
+		"--secure-port=443", "--kubelet-preferred-address-types=InternalIP", "--disable-admission-plugins="+withoutAdmission)
 
 	check(t, os.MkdirAll("/etc/cni/net.d", 0o755))
-	check(t, os.WriteFile("/etc/cni/net.d/lo.conflist", []byte(`{"cniVersion":"0.3.1","name":"lo","plugins":[{"type":"loopback"}]}`), 0o644))
+	check(t, os.WriteFile("/etc/cni/net.d/pods.conflist", []byte(network), 0o644))
+	h.succeeds("the API server is ready", "kubectl", "get", "--raw", "/readyz")
+	h.start("scheduler", "kube-scheduler", "--kubeconfig="+admin, "--leader-elect=false", "--secure-port=0")
+	return apiServer, admin
+}
+
+// startKubernetes starts a control plane without controllers, and each node's containerd.
+func startKubernetes(t *testing.T, h *home) (apiServer *process, admin string) {
+	const loopback = `{"cniVersion":"0.3.1","name":"lo","plugins":[{"type":"loopback"}]}`
+	apiServer, admin = startControlPlane(h, loopback, "ServiceAccount,TaintNodesByCondition")
 	for _, node := range guestNodes {
 		h.start("containerd-"+node, "env", "PATH=/usr/sbin:/usr/bin", "containerd", "--config", h.write(node+".toml", fmt.Sprintf(containerdConf, node)))
 	}
@@ -154,17 +167,9 @@ func startKubernetes(t *testing.T, h *home) (apiServer *process, admin string) {
 		h.try("sh", "-c", fmt.Sprintf("for id in $(%s list -q); do %[1]s delete --force $id; done", runc))
 	})
 	image := h.write("image.tar", busyboxImage(t))
-	succeeds := func(what, program string, args ...string) {
-		h.until(what, func() (bool, string) {
-			_, stderr, err := h.try(program, args...)
-			return err == nil, stderr
-		})
-	}
 	for _, node := range guestNodes {
-		succeeds("containerd has the image", "ctr", "--address=/run/"+node+"/containerd.sock", "--namespace=k8s.io", "images", "import", "--snapshotter=native", image)
+		h.succeeds("containerd has the image", "ctr", "--address=/run/"+node+"/containerd.sock", "--namespace=k8s.io", "images", "import", "--snapshotter=native", image)
 	}
-	succeeds("the API server is ready", "kubectl", "get", "--raw", "/readyz")
-	h.start("scheduler", "kube-scheduler", "--kubeconfig="+admin, "--leader-elect=false", "--secure-port=0")
 	return apiServer, admin
 }
 

@@ -76,6 +76,7 @@ func runAgain(t *testing.T, packages []string, meanwhile func()) bool {
 }
 
 // unpackDebian returns a folder with those of the packages and their dependencies that the host lacks.
+// NAME/RELEASE takes one package from another release, without its dependencies.
 func unpackDebian(t *testing.T, packages []string) string {
 	t.Helper()
 	cache, err := cacheDir()
@@ -91,7 +92,22 @@ func unpackDebian(t *testing.T, packages []string) string {
 	const script = `set -eu
 mkdir -p partial root/usr
 fetch() { apt-get install -y -qq --no-install-recommends --download-only --reinstall -o Debug::NoLocking=1 -o Dir::Cache::archives="$PWD" "$@"; }
-fetch "$@" || { apt-get update -qq && fetch "$@"; }
+other() {
+  apt-get -qq -o Dir::Etc::sourcelist="$PWD/other.list" -o Dir::Etc::sourceparts=- -o Dir::State::lists="$PWD/lists" -o Dir::Cache="$PWD/cache" "$@"
+}
+mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' | grep -m1 '/debian/$' || true)
+own=
+for name; do
+  case $name in
+  */*)
+    mkdir -p lists/partial cache
+    echo "deb [target=Packages signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror ${name#*/} main" >other.list
+    other update
+    other download "$name" ;;
+  *) own="$own $name" ;;
+  esac
+done
+fetch $own || { apt-get update -qq && fetch $own; }
 for deb in *.deb; do dpkg-deb -x "$deb" root; done
 for dir in bin sbin lib; do if [ -d root/$dir ]; then mkdir -p root/usr/$dir && cp -a root/$dir/. root/usr/$dir; fi; done`
 	cmd := exec.Command("sh", append([]string{"-c", script, "sh"}, packages...)...)
