@@ -187,7 +187,7 @@ func (d *Driver) look(ctx context.Context, f facts) (workload.Device, error) {
 		}
 		return dev, nil
 	}
-	if ctx.Err() != nil || errors.As(err, new(*device.OpenError)) {
+	if ctx.Err() != nil || errors.Is(err, errReleased) || errors.As(err, new(*device.OpenError)) {
 		return workload.Device{}, err
 	}
 	// The helper died over this device: the library crashes on it.
