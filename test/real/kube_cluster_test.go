@@ -5,6 +5,7 @@ package real
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
 	"os"
@@ -63,7 +64,7 @@ func bootKubernetes(t *testing.T) *kubeCluster {
 	c.start("controllers", "kube-controller-manager", "--kubeconfig="+admin, "--leader-elect=false", "--secure-port=0",
 		"--root-ca-file="+c.path("certs", "apiserver.crt"),
 		"--controllers=deployment,replicaset,daemonset,endpoint,garbagecollector,serviceaccount,root-ca-cert-publisher,persistentvolume-binder")
-	c.start("pool", "sluice", "practice", "pool", "--listen", machineAddress+":3333")
+	go serveEach(listenAt(c.home, machineAddress+":3333"), func(miner net.Conn) { io.Copy(io.Discard, miner) })
 	c.serveNames()
 
 	c.write("policy.yaml", read(t, "testdata/fill/policy.yaml"))

@@ -142,7 +142,7 @@ func startControlPlane(h *home, network, withoutAdmission string) (apiServer *pr
 	apiServer = h.start("apiserver", "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--cert-dir="+h.path("certs"), "--advertise-address="+machineAddress,
 		"--token-auth-file="+h.write("tokens.csv", "admin,admin,1,system:masters\n"), "--authorization-mode=RBAC", "--service-cluster-ip-range=203.0.113.0/24",
 		"--service-account-issuer=test", "--service-account-key-file="+keyFile, "--service-account-signing-key-file="+keyFile,
-		"--secure-port=443", "--kubelet-preferred-address-types=InternalIP", "--disable-admission-plugins="+withoutAdmission)
+		"--secure-port=443", "--allow-privileged", "--kubelet-preferred-address-types=InternalIP", "--disable-admission-plugins="+withoutAdmission)
 
 	check(t, os.MkdirAll("/etc/cni/net.d", 0o755))
 	check(t, os.WriteFile("/etc/cni/net.d/pods.conflist", []byte(network), 0o644))

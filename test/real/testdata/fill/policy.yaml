@@ -16,8 +16,8 @@ name: practice
 program: /opt/miners/gpu
 algorithms: [kawpow]
 devices: [cuda]
-args: [practice, miner, --pool, "{pool.host}:{pool.port}", --worker, "{wallet.address}.{node}-{device.slot}", --api, "127.0.0.1:{api.port}"]
-api: {kind: practice}
+args: [mine, "{api.port}", "{pool.host}", "{pool.port}", "{wallet.address}"]
+api: {path: /, hashrate: rate H/s, accepted: accepted}
 ---
 kind: DeviceProfile
 model: RTX 3080
