@@ -106,8 +106,7 @@ func TestKubernetesMishaps(t *testing.T) {
 	before, n := c.marks(), c.small
 	c.big.loadDriver()
 	n.loadDriver()
-	c.install()
-	c.awaitAllMining()
+	c.step("wrong values", c.correctValues)
 	const show = inServer + "node show gpu2-test"
 	c.step("a drain", func() {
 		c.run("kubectl", "drain", n.name, "--ignore-daemonsets")
@@ -160,19 +159,40 @@ func TestKubernetesMishaps(t *testing.T) {
 		c.big.awaitMiners(7)
 		t.Logf("pods that met a frozen agent's miner: %d of 1", len(c.events("miner")))
 	})
+	c.step("a new installation, with the node's own driver", func() {
+		c.uninstall(before)
+		c.write("policy.yaml", "") // The volume has the policy.
+		for _, n := range c.nodes() {
+			n.shell("mv driver/usr /opt/driver")
+			n.loadDriver() // Only its script is left.
+		}
+		c.run("sh", "-c", c.guideCommand("helm install")+rigValues+",driverPrefix=/opt/driver")
+		n.awaitMiners(3)
+		n.shell("cp -a /opt/driver driver/usr")
+	})
 	c.step("another cluster's server", func() {
 		c.uninstall(before)
-		c.joinOutsideServer()
 		n.loadDriver()
+		c.joinOutsideServer()
 		c.run("kubectl", "-n", "sluice", "delete", "pods", "-l", "app.kubernetes.io/component=agent")
 		n.awaitMiners(3)
 	})
 }
 
+// correctValues installs the chart with a wrong path and a wrong policy, and mends both.
+func (c *kubeCluster) correctValues() {
+	c.write("wrong.yaml", "{kind: Site, name: main, zone: UTC, power: {cap: 20kW}, tariff: absent}")
+	c.run("sh", "-c", c.guideCommand("helm install")+rigValues+",kubeletDir=/opt/kubelet --set-file firstPolicy=wrong.yaml --wait=hookOnly")
+	c.awaitText("kubectl -n sluice describe pods", "/opt/kubelet/pod-resources is not a directory")
+	c.awaitText("kubectl -n sluice describe pods", "error: --first-policy")
+	c.run("sh", "-c", "helm upgrade sluice ./sluice-*.tgz -n sluice --reuse-values --set kubeletDir=/var/lib/kubelet --set-file firstPolicy=policy.yaml")
+	c.awaitAllMining()
+}
+
 // joinOutsideServer installs the chart for a server that runs beside Kubernetes.
 func (c *kubeCluster) joinOutsideServer() {
 	c.start("server", "sluice", "server", "--bootstrap", "--data-dir=server", "--grpc=:7070", "--advertise="+machineAddress, "--raft=:7071",
-		"--first-policy=policy.yaml")
+		"--first-policy", c.write("policy.yaml", read(c.t, "testdata/fill/policy.yaml")))
 	const admin = "export SLUICE_CACERT=server/ca/ca.pem SLUICE_TOKEN_FILE=server/admin-token; "
 	c.awaitText(admin+"sluice policy get site", "main")
 	c.run("sh", "-c", admin+strings.ReplaceAll(c.guideCommand("helm upgrade --install"), "s1.example.org", machineAddress)+rigValues)

@@ -26,22 +26,21 @@ type hookState struct {
 	err       error // It is nil before the first attempt has ended.
 }
 
-// verdict says whether mining must stop for want of the hook, and what an administrator should know.
-func (h hookState) verdict(c Config) (closed string, warning error) {
-	const disconnected = "the container runtime's hook is not connected"
-	const enable = "enable NRI in the runtime: docs/fleet/kubernetes.md#without-nri"
+// verdict returns a fault if mining must stop for want of the hook, and a warning if it goes on without one.
+func (h hookState) verdict(c Config) (fault, warning error) {
+	const enable = "enable NRI in the container runtime: docs/fleet/kubernetes.md#without-nri"
 	switch {
 	case h.connected:
-		return "", nil
+		return nil, nil
 	case h.err == nil:
-		return disconnected, nil
+		return workload.Errorf(workload.Unavailable, "NRI has not answered yet"), nil
 	case h.expected:
-		return disconnected, workload.Errorf(workload.Unavailable, "NRI does not answer at %s: %w", c.NRISocket, h.err).
-			Hint("start the container runtime; if you turned NRI off, remove that socket and restart the agent")
+		return workload.Errorf(workload.Unavailable, "NRI does not answer at %s: %w", c.NRISocket, h.err).
+			Hint("start the container runtime; if you turned NRI off, remove that socket and restart the agent"), nil
 	case c.NRIRequired:
-		return disconnected, workload.Errorf(workload.Unavailable, "there is no NRI at %s, so nothing mines", c.NRISocket).Hint(enable)
+		return workload.Errorf(workload.Unavailable, "there is no NRI at %s", c.NRISocket).Hint(enable), nil
 	}
-	return "", workload.Errorf(workload.Unavailable, "there is no NRI at %s, so a pod may start before its miner has left", c.NRISocket).Hint(enable)
+	return nil, workload.Errorf(workload.Unavailable, "there is no NRI at %s, so a pod may start before its miner has left", c.NRISocket).Hint(enable)
 }
 
 // serveHook keeps the hook connected until the context ends.

@@ -88,7 +88,8 @@ func (s *Source) allocation(began time.Time, listed listings, kubeletErr error) 
 		a.Work = s.pods.allWork(listed, s.hook.connected)
 		pending = s.pods.awaitsGPUs(listed)
 	}
-	a.Closed, a.Warning = s.hook.verdict(s.config)
+	fault, warning := s.hook.verdict(s.config)
+	a.Err, a.Warning = cmp.Or(a.Err, fault), warning
 	if label := s.node.pausedLabel(); label != "" {
 		a.Closed, a.ReleaseDriver = "the GPU Operator has paused "+label, true
 	} else if s.node.Spec.Unschedulable {

@@ -146,7 +146,7 @@ func TestTheSourceFollowsItsNode(t *testing.T) {
 	check(t, os.WriteFile(dir+"/token", []byte("good"), 0o600))
 	await(`closed="" release=false err=<nil>`)
 	check(t, os.WriteFile(dir+"/nri", nil, 0o600))
-	await(`not connected" release=false err=<nil> warning=NRI does not answer`)
+	await("err=NRI does not answer")
 }
 
 func TestTheHookAnswersInTimeAndWithoutAnError(t *testing.T) {
