@@ -79,7 +79,9 @@ spec:
             - --raft=:7071
             - --http=:7080
             - --node-secret-file=/run/secrets/sluice/secret
+            {{- if .Values.firstPolicy }}
             - --first-policy=/run/secrets/policy/policy.yaml
+            {{- end }}
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           resources: {{ toJson .Values.server.resources }}
           terminationMessagePolicy: FallbackToLogsOnError
