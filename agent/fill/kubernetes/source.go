@@ -88,8 +88,7 @@ func (s *Source) allocation(began time.Time, listed listings, kubeletErr error) 
 		a.Work = s.pods.allWork(listed, s.hook.connected)
 		pending = s.pods.awaitsGPUs(listed)
 	}
-	fault, warning := s.hook.verdict(s.config)
-	a.Err, a.Warning = cmp.Or(a.Err, fault), warning
+	a.Fault, a.Warning = s.hook.verdict(s.config)
 	if label := s.node.pausedLabel(); label != "" {
 		a.Closed, a.ReleaseDriver = "the GPU Operator has paused "+label, true
 	} else if s.node.Spec.Unschedulable {

@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/pem"
@@ -41,7 +42,7 @@ type recorder struct {
 }
 
 func (r *recorder) Report(a fill.Allocation) {
-	r.last.Store(fmt.Sprintf("%v closed=%q release=%t err=%v warning=%v", a.Work, a.Closed, a.ReleaseDriver, a.Err, a.Warning))
+	r.last.Store(fmt.Sprintf("%v closed=%q release=%t err=%v warning=%v", a.Work, a.Closed, a.ReleaseDriver, cmp.Or(a.Err, a.Fault), a.Warning))
 }
 
 func (r *recorder) Yield(ctx context.Context, w fill.Work) error {
