@@ -79,7 +79,7 @@ func (c *kubeCluster) marks() string {
 	return strings.Join([]string{
 		c.run("kubectl", "get", "nodes", "-o", "jsonpath={range .items[*]}{.spec}{.metadata.labels}{.metadata.annotations}{end}"),
 		c.run("sh", "-c", "kubectl get clusterroles,clusterrolebindings,all,secrets,serviceaccounts -A -o name | grep sluice || true"),
-		c.small.shell("find /run /etc /opt /var/lib -maxdepth 2 -name '*sluice*'"),
+		c.small.shell("find /run /etc /opt /var/lib -maxdepth 2 -path '*sluice*'"),
 	}, "\n")
 }
 

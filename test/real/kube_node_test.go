@@ -34,11 +34,11 @@ type kubeNode struct {
 const kubeNodeScript = `set -eu
 busybox hostname "$1"
 cd "$2"
-mkdir -p dev kubelet/device-plugins /var/lib/kubelet /var/lib/containerd /var/lib/volume
+mkdir -p dev kubelet/device-plugins
 mount -t tmpfs -o mode=755 tmpfs dev
 cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty /dev/kmsg dev
 mount --bind dev /dev
-for dir in /run /opt /var/log /var/lib/kubelet /var/lib/containerd /var/lib/volume; do mount -t tmpfs -o mode=755 tmpfs $dir; done
+for dir in /run /opt /var/log /var/lib/kubelet /var/lib/containerd /var/lib/volume /var/lib/sluice; do mount --mkdir -t tmpfs -o mode=755 tmpfs $dir; done
 mount --bind --mkdir kubelet/device-plugins /var/lib/kubelet/device-plugins
 mount --bind --mkdir "$3" /opt/miners
 mount --make-rshared /
