@@ -193,7 +193,11 @@ func (s *Supervisor) checkLoad(w *watch, e *evidence) {
 // find returns the verdict on a device that should mine.
 func (s *Supervisor) find(w *watch, in *Input, e *evidence) finding {
 	st := &w.start
-	overdue := st.shares.overdue(e.now, in.Baseline, s.rules.Settle*3/2, st.counterLag())
+	baseline := in.Baseline
+	if baseline <= 0 && st.machine && st.shares.accepted > 0 { // Its counter is known to move, so it must match the claimed rate.
+		baseline = e.rate
+	}
+	overdue := st.shares.overdue(e.now, baseline, s.rules.Settle*3/2, st.counterLag())
 	starves := e.rate <= 0 || overdue.verdict == workload.VerdictNothing
 	noPool := e.sample.NoPool || (starves && !in.Silent && s.unreachable(w))
 	// A machine that gets its pool or its power back starts its boards again.
