@@ -55,6 +55,13 @@ func TestAMachineWithoutSharesEarnsNothing(t *testing.T) {
 	expect.Equal(t, "rate and loss", []int64{n.sample.Hashrate, n.sample.Shortfall.Missing}, []int64{0, fullRate})
 }
 
+func TestSharesThatStopSoonAfterAStartAreAFault(t *testing.T) {
+	countsWork := func(in *Input) { in.Stats.Work = in.Stats.Accepted } // A share is due every 8 s.
+	n := asic().play(200*time.Second, countsWork)
+	n.play(6*time.Minute, n.noShares, countsWork)
+	expect.Equal(t, "fault", n.fault(), workload.FaultHung)
+}
+
 // The seeds are fixed, as some runs of bad luck cannot be told from a fault.
 func TestHealthyMinersAreLeftAlone(t *testing.T) {
 	for seed := range uint64(12) {
