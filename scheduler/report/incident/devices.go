@@ -122,7 +122,7 @@ func (l *list) fault(d state.Device) fault {
 		return outsideChange(d, f)
 	case blamesPool(d) && d.Usable() && d.Defies.Cause == "" && d.Code != workload.FaultBoard:
 		return fault{}
-	case d.NeedsAttention(l.Wall):
+	case d.NeedsAttention(l.Wall), l.missedItsOrder(d):
 		return l.failure(d)
 	case l.checkDisobedience(d, lasts, &f):
 	case d.Failed == nil && l.isCrashLooping(d):

@@ -50,6 +50,16 @@ func FailureText(d state.Device, f *state.Failure) string {
 // steadyRun is the run time after which a miner's command line counts as correct.
 const steadyRun = 60_000
 
+// missedItsOrder reports whether an ASIC stands still because its process has given up on an order. That process has
+// tried for minutes, so its first failure counts.
+func (l *list) missedItsOrder(d state.Device) bool {
+	f := d.Failing(l.Wall)
+	if f == nil || d.Driver != workload.DriverNetMiner || d.Defies.Cause != "" {
+		return false
+	}
+	return f.Ran >= steadyRun && SignalName(f.Code) == "" && f.Said != "" && l.sampleOf(d).Hashrate == 0
+}
+
 // FailureStep returns what a person can do about a failure.
 func FailureStep(d state.Device, f *state.Failure) nextstep.Step {
 	advice, step := failureNext(d, f)
@@ -67,6 +77,8 @@ func failureNext(d state.Device, f *state.Failure) (advice string, step nextstep
 		return fmt.Sprintf("check that %s can run the miner's program", d.Node), entry
 	case f.Cause == "oom" || SignalName(f.Code) == "SIGKILL":
 		return fmt.Sprintf("check the kernel log of %s for a lack of memory", d.Node), nextstep.Step{}
+	case f.Ran >= steadyRun && d.Driver == workload.DriverNetMiner:
+		return "check its state and its pool in its web interface", nextstep.Step{}
 	case f.Ran >= steadyRun:
 		return fmt.Sprintf("check the kernel log of %s for faults of the device or its driver", d.Node), nextstep.Step{}
 	}

@@ -182,6 +182,14 @@ func TestWhatIsBroken(t *testing.T) {
 				return 500, 100
 			}
 		}, "does-not-obey/n1/no-answer 500 n1/0|does not answer|"},
+		"has not taken its new pool, and sleeps": {func(f *Facts) {
+			f.Sample = func(state.Device) workload.Sample { return workload.Sample{} }
+			edit(*f, func(d *state.Device) {
+				d.Driver, d.Failures = workload.DriverNetMiner, 1
+				d.Failed = &state.Failure{Kind: state.EventExited, At: f.Wall, Code: 6}
+				d.Failed.Ran, d.Failed.Said = 600_000, "it works for another pool"
+			}, 0)
+		}, "crash-loop/n1 0 n1/0|it works for another pool|"},
 		"mines for others": {func(f *Facts) {
 			f.Seen = func(d state.Device) string {
 				return map[workload.DeviceID]string{"n1/0": "hashes for another pool"}[d.ID]
