@@ -15,6 +15,8 @@ const (
 	DrawsEvery = 10 * time.Second
 	// settleTime is how long after a change of use a sample may still show the use before.
 	settleTime = 5 * time.Second
+	// idleNoise is the change, in watts, of a miner without work that is worth no entry in the log.
+	idleNoise = 2
 	// maxEntries bounds the devices of one command.
 	maxEntries = 5000
 )
@@ -115,6 +117,9 @@ func (u *usage) observe(v *state.View, d *state.Device, s workload.Sample) (stat
 	}
 	if s.Watts > 0 && (startsHashing(d.Hashing, drew.Hashing) || jumpsWithoutWork(drew, s.Watts)) {
 		drew.Watts = workload.BoardWatts(u.watts.restart(int64(s.Watts)))
+	}
+	if isZeroRate(d.Hashing) && drew.Hashing == d.Hashing && min(drew.Watts, d.Draw) > 0 && distance(drew.Watts, d.Draw) <= idleNoise {
+		drew.Watts = d.Draw
 	}
 	return drew, drew.Watts != d.Draw || drew.NodeWatts != d.NodeWatts || drew.Hashing != d.Hashing
 }

@@ -83,6 +83,14 @@ func (t *tracker) follow(sample, booked int64) int64 {
 	return booked
 }
 
+// followRate is follow for a hashrate. That rises during a start, so a small fall is only the noise of two samples.
+func (t *tracker) followRate(sample, booked int64) int64 {
+	if sample < booked && !differs(sample, booked, 2*jump) {
+		sample = booked
+	}
+	return t.follow(sample, booked)
+}
+
 // followWatts is follow for a draw.
 func (t *tracker) followWatts(sample, booked workload.BoardWatts) workload.BoardWatts {
 	if sample <= 0 {
