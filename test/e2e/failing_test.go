@@ -62,8 +62,9 @@ func TestARefusedLoginIsTold(t *testing.T) {
 		t.Errorf("the incidents are\n%s", out)
 	}
 	time.Sleep(5 * time.Second) // in which it would have flapped twice at least
-	if n := strings.Count(agent.log(), "event=started"); n != 1 {
-		t.Errorf("it was started %d times\n%s", n, agent.log())
+	_, afterRefusal, _ := strings.Cut(agent.log(), "refused=login")
+	if n := strings.Count(afterRefusal, "event=started"); n != 0 {
+		t.Errorf("starts after the refusal: got %d, want 0\n%s", n, agent.log())
 	}
 	if strings.Contains(agent.log(), "super:wrong") {
 		t.Error("the agent's log holds the login")

@@ -41,7 +41,7 @@ func (w *world) checkDevices() {
 			w.seen.lastChange = w.now
 			w.checkRampWait(m)
 		case order != nil && order.Wallet != w.coins[order.Coin].wallet:
-			w.doubt(ruleWallets, id, time.Minute, "mines for %s, want %s", order.Wallet, w.coins[order.Coin].wallet)
+			w.checkWallet(m, order)
 		case frozen:
 		case order == nil && m.pays() && !w.mayRest(m, why.Code):
 			w.doubt(ruleWorks, id, progressTimeout, "rests although it pays: %s, %s", why.Code, why.Sentence("USD"))

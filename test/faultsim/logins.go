@@ -1,6 +1,10 @@
 package faultsim
 
 import (
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/mining"
 )
@@ -43,4 +47,20 @@ func (n *node) tryLogins(samples []workload.Sample) (results []workload.ProbeRes
 		results = append(results, result)
 	}
 	return results
+}
+
+// trialTimeout covers a canary's turn on the ramp and its start.
+const trialTimeout = 10 * time.Minute
+
+// checkWallet judges a miner that still pays a former wallet. It has a minute once another miner hashes for the new one.
+func (w *world) checkWallet(m *machine, order *workload.MineOrder) {
+	id, want := string(m.device.ID), w.coins[order.Coin].wallet
+	proves := func(other *machine) bool {
+		return other.sound() && other.does().rate > 0 && other.order().Pool == order.Pool && other.order().Wallet == want
+	}
+	if slices.ContainsFunc(w.machines(), proves) {
+		w.doubt(ruleWallets, id, time.Minute, "mines for %s, want %s", order.Wallet, want)
+	} else if w.state.Proofs[order.Pool].Trial.Phase != state.ProofFailed { // A failed trial has its incident.
+		w.doubt(ruleWallets, id+" awaits a trial, and", trialTimeout, "mines for %s, want %s", order.Wallet, want)
+	}
 }

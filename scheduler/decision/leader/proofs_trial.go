@@ -88,7 +88,7 @@ func (t *trial) result() workload.ProbeResult {
 
 // mayTry reports whether an order reaches a device's pools.
 func (t *trial) mayTry(d *state.Device) bool {
-	refuses := d.Failed != nil && d.Failed.Refused != ""
+	refuses := d.Failed != nil && d.Failed.Refused != "" && d.Use.Kind != workload.Mining
 	inOtherHands := d.Code == workload.FaultAsleep || d.Code == workload.FaultContested
 	return t.view.CanProve(d) && d.Usable() && !refuses && !inOtherHands && !t.view.Nodes.At(d.Node).Silent
 }
