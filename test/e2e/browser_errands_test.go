@@ -230,7 +230,7 @@ func (u *pageUser) search(t *testing.T) {
 		{"n03/2", "device n03/2", "/why/gpu/n03/2"}, {"background", "job 3 background-eval", "/why/job/3"},
 		{"demo-hourly", "document Tariff/demo-hourly", "/policies?doc=Tariff/demo-hourly"}, {"dev", "page Devices", "/devices"},
 	} {
-		u.key("/")
+		u.shortcut("/")
 		u.until("the search has the focus", "document.activeElement.role === 'combobox'")
 		u.insert(c.text)
 		u.reads("[role=option][aria-selected=true]", c.first)
@@ -243,7 +243,7 @@ func (u *pageUser) search(t *testing.T) {
 		u.until("the search is closed", "!document.querySelector('[role=dialog]')")
 	}
 	u.back("/policies?doc=Tariff/demo-hourly")
-	u.key("/")
+	u.shortcut("/")
 	u.until("the search has the focus", "document.activeElement.role === 'combobox'")
 	u.insert("r1")
 	u.reads("[role=listbox]", "rack demo / air / r1", "rack demo / tank / r1")

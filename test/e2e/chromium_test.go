@@ -207,6 +207,14 @@ func (p *page) key(name string) {
 	act(p, chromedp.KeyEvent(name))
 }
 
+// shortcut presses a printable key in one event, as a keyboard does. The method key sends its character afterwards,
+// which may reach a field that the shortcut has just opened.
+func (p *page) shortcut(key string) {
+	p.t.Helper()
+	act(p, command(input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyDown", Key: key, Text: key}))
+	act(p, command(input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyUp", Key: key}))
+}
+
 // insert puts text where the focus is, in place of what is selected there.
 func (p *page) insert(text string) {
 	p.t.Helper()
