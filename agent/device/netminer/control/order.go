@@ -97,6 +97,9 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 	if err != nil {
 		return out, err
 	}
+	if order.awaitsStart && m.sleepsForOthers(from, before) {
+		return out, errOutsideSleep
+	}
 	from = m.withKnownPasswords(from, order)
 	to, err := m.targetSettings(orderCtx, ctrl, order, from)
 	if err != nil {

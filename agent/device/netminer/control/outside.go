@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/agent/device/supervise"
 )
 
@@ -32,6 +33,14 @@ func (m *Miner) MarkAwake() { m.Remember(awakeFact, true) }
 // orders, which a failing disk may not show.
 func (m *Miner) OwnsSleep(ordered bool) bool {
 	return !m.has(outsideFact) && !m.has(awakeFact) && (ordered || m.ChangedBySluice())
+}
+
+var errOutsideSleep = errors.New("somebody else has put the miner to sleep")
+
+// sleepsForOthers reports a sleep that Sluice has not ordered. A new Session may find it before the agent does.
+func (m *Miner) sleepsForOthers(settings Settings, report parse.Report) bool {
+	asleep := (settings.Asleep != nil && *settings.Asleep) || (report.State == parse.StateAsleep && !report.MayHash())
+	return asleep && m.has(awakeFact)
 }
 
 // MarkOutsideSleep records whether somebody else's sleep stands. No Session wakes the miner meanwhile.

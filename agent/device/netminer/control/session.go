@@ -139,6 +139,8 @@ func (s *Session) apply(ctx context.Context, stats *statsCache) error {
 		switch {
 		case ctx.Err() != nil:
 			return nil // The session ended before the miner was up.
+		case errors.Is(err, errOutsideSleep):
+			end = time.Now().Add(s.Watch.withDefaults().Within)
 		case err == nil:
 			if len(s.Pools) == 0 {
 				s.Miner.endTrial()

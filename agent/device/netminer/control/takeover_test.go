@@ -178,3 +178,16 @@ func TestAMachineThatWaitedForATrialKeepsItsName(t *testing.T) {
 		expect.Equal(b.T, "user at the next account", firstUser(b), "other.own")
 	})
 }
+
+func TestAHandoverWakesNoMachineThatHasJustBeenPutToSleep(t *testing.T) {
+	minertest.EachFamily(t, func(b *minertest.Bench) {
+		steerFor(b, control.Session{Relieved: func() bool { return true }})()
+		b.Model.Lull()
+		time.Sleep(time.Minute)
+		defer steerFor(b, control.Session{Pools: minertest.OurPools})()
+		expect.Equal(b.T, "orders", len(b.Model.Ordered()), 0)
+		b.Model.Rouse()
+		time.Sleep(3 * time.Minute)
+		b.WantMining(minertest.OurPools[0].URL)
+	})
+}
