@@ -15,35 +15,46 @@ type ShareWatch struct {
 	Login workload.Login
 	Stage workload.ShareStage
 	// first holds each device's first sample under the login, as a machine's counters may include its former pool.
-	first map[workload.DeviceID]workload.Sample
+	first  map[workload.DeviceID]workload.Sample
+	stages map[workload.DeviceID]workload.ShareStage
 }
 
-// Observe takes a round of samples. running holds the orders of the live miners.
+// Observe takes a round of samples, which may leave devices out. running holds the orders of the live miners.
 func (w *ShareWatch) Observe(samples []workload.Sample, running map[workload.DeviceID]*workload.MineOrder) {
 	if w.Stage == workload.SharesAccepted {
 		return
 	}
-	before := w.first
-	w.Stage, w.first = workload.SharesUnordered, map[workload.DeviceID]workload.Sample{}
+	if w.first == nil {
+		w.first, w.stages = map[workload.DeviceID]workload.Sample{}, map[workload.DeviceID]workload.ShareStage{}
+	}
+	hasLogin := func(id workload.DeviceID) bool { return running[id] != nil && running[id].Login().Equal(w.Login) }
 	for _, s := range samples {
-		order := running[s.Device]
-		if order == nil || !order.Login().Equal(w.Login) {
-			continue
+		if hasLogin(s.Device) {
+			w.stages[s.Device] = w.stageOf(running[s.Device], s)
 		}
-		stage := workload.SharesStarting
-		if worksFor(order, s) {
-			first, known := before[s.Device]
-			if !known || first.Accepted < 0 || s.Accepted < first.Accepted {
-				first = s
-			}
-			w.first[s.Device] = first
-			stage = stageSince(first, s)
-		}
+	}
+	w.Stage = workload.SharesUnordered
+	for id, stage := range w.stages { // The order does not matter for a maximum.
+		switch order := running[id]; {
+		case !hasLogin(id):
+			delete(w.stages, id)
+			delete(w.first, id)
 		// A machine that keeps its pools may already have the login, but nothing shows its password.
-		if !order.KeepsPools || (stage == workload.SharesAccepted && order.Password == "") {
+		case !order.KeepsPools, stage == workload.SharesAccepted && order.Password == "":
 			w.Stage = max(w.Stage, stage)
 		}
 	}
+}
+
+func (w *ShareWatch) stageOf(order *workload.MineOrder, s workload.Sample) workload.ShareStage {
+	if !worksFor(order, s) {
+		delete(w.first, s.Device)
+		return workload.SharesStarting
+	}
+	if first, known := w.first[s.Device]; !known || first.Accepted < 0 || s.Accepted < first.Accepted {
+		w.first[s.Device] = s
+	}
+	return stageSince(w.first[s.Device], s)
 }
 
 // worksFor reports whether a device has the ordered pool and account, as far as it tells them.

@@ -29,7 +29,8 @@ func TestOnlyAShareOfTheNewLoginProvesIt(t *testing.T) {
 		order := &workload.MineOrder{Pool: "p", Endpoints: []string{"stratum+tcp://new:1"}, Wallet: "me", Command: []string{"sluice", "agent", "steer"}}
 		order.KeepsPools = c.keeps
 		watch := ShareWatch{Login: order.Login()}
-		for _, s := range []workload.Sample{c.before, c.after} {
+		gpu := workload.Sample{Device: "n/1"} // A rig samples its GPUs more often than its ASICs.
+		for _, s := range []workload.Sample{c.before, gpu, c.after, gpu} {
 			watch.Observe([]workload.Sample{s}, map[workload.DeviceID]*workload.MineOrder{"n/0": order})
 		}
 		expect.Equal(t, name, watch.Stage, c.want)
