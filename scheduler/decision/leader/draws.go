@@ -208,6 +208,7 @@ func (u *usage) hashingFor(v *state.View, d *state.Device, s workload.Sample, ha
 	}
 	failure, _ := avoidOf(d, market.Choice{Pool: d.Work.Pool})
 	rejected := u.spare == "" && failure.Detail == rejectsEveryShare
-	foreign := u.foreign && v.HoldOf(d, d.Work.Pool) == state.Hold{}
+	isNamed := func(endpoint string) bool { return workload.HostPort(endpoint) == workload.HostPort(s.Pool) }
+	foreign := u.foreign && !slices.ContainsFunc(v.Proofs[d.Work.Pool].Passed.Endpoints, isNamed) // A former address pays during a trial.
 	return state.Hashing{Hashrate: hashrate, Unpaid: s.NoPool || foreign || rejected, Spare: u.spare}
 }
