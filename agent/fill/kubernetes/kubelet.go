@@ -13,6 +13,7 @@ import (
 	podresources "k8s.io/kubelet/pkg/apis/podresources/v1"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // listing is what the kubelet says about one pod.
@@ -40,7 +41,7 @@ func askKubelet(ctx context.Context, dir string, patience time.Duration) (listin
 			return listed, nil
 		}
 		first = cmp.Or(first, err)
-		if !sleep(ctx, pendingPoll) {
+		if !pace.Sleep(ctx, pendingPoll) {
 			return nil, workload.Errorf(workload.Unavailable, "the kubelet does not answer at %s: %s", socket, status.Convert(first).Message()).
 				Hint("start the kubelet, or give its --root-dir as --kubelet-dir (kubeletDir in the chart)")
 		}

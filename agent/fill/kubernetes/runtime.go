@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/fill"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // registerLimit bounds the registration. The library waits forever for a runtime that ends halfway through it.
@@ -45,7 +46,7 @@ func (h hookState) verdict(c Config) (fault, warning error) {
 
 // serveHook keeps the hook connected until the context ends.
 func (s *Source) serveHook(ctx context.Context, host fill.Host) {
-	for again := true; again; again = sleep(ctx, retryPause) {
+	for again := true; again; again = pace.Sleep(ctx, retryPause) {
 		err := s.connectHook(ctx, host)
 		s.update(func() { s.hook = hookState{err: err, expected: s.hook.expected || !errors.Is(err, fs.ErrNotExist)} })
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/fill"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // Config says how the agent reaches Kubernetes.
@@ -62,7 +63,7 @@ func (s *Source) Run(ctx context.Context, host fill.Host) {
 	wg.Go(func() { follow(ctx, s.config.Kubeconfig, "pods", "spec.nodeName="+s.config.Node, s.setPods) })
 	wg.Go(func() { follow(ctx, s.config.Kubeconfig, "nodes", "metadata.name="+s.config.Node, s.setNode) })
 	wg.Go(func() { s.serveHook(ctx, host) })
-	for sleep(ctx, pendingPoll) {
+	for pace.Sleep(ctx, pendingPoll) {
 		began := time.Now()
 		listed, err := askKubelet(ctx, s.config.KubeletDir, kubeletPatience)
 		allocation, pending := s.allocation(began, listed, err)
@@ -100,7 +101,8 @@ func (s *Source) allocation(began time.Time, listed listings, kubeletErr error) 
 
 func (s *Source) setPods(pods map[string]pod, err error) {
 	s.update(func() {
-		if s.podsErr = err; err == nil {
+		s.podsErr = err
+		if err == nil {
 			s.pods.watched = pods
 		}
 	})
@@ -112,7 +114,8 @@ func (s *Source) setNode(nodes map[string]node, err error) {
 		err = workload.Errorf(workload.NotFound, "Kubernetes has no node %s", s.config.Node).Hint("give its name there with --fill-node")
 	}
 	s.update(func() {
-		if s.nodeErr = err; err == nil {
+		s.nodeErr = err
+		if err == nil {
 			s.node = own
 		}
 	})
@@ -126,15 +129,5 @@ func (s *Source) update(change func()) {
 	select {
 	case s.changed <- struct{}{}:
 	default:
-	}
-}
-
-// sleep returns false if the context ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }

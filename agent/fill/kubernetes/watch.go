@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 const (
@@ -23,7 +24,7 @@ type object interface{ key() string }
 
 // follow publishes the objects that match a field selector at each change, or the reason why they are unknown.
 func follow[T object](ctx context.Context, kubeconfig, resource, selector string, publish func(map[string]T, error)) {
-	for pause := time.Duration(0); sleep(ctx, pause); {
+	for pause := time.Duration(0); pace.Sleep(ctx, pause); {
 		err := listAndWatch(ctx, kubeconfig, resource, selector, publish)
 		if err == nil {
 			pause = retryPause
