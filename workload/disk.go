@@ -5,7 +5,18 @@ package workload
 type Disk struct {
 	Size int64 `json:"size"`
 	Free int64 `json:"free"`
+	// Withheld is the empty part of Size that the file system gives to no ordinary account.
+	Withheld int64 `json:"withheld,omitempty"`
 }
+
+// DiskOfBlocks describes a file system by the counts of statfs.
+func DiskOfBlocks(blockSize int64, all, empty, available uint64) Disk {
+	withheld := max(int64(empty)-int64(available), 0)
+	return Disk{Size: int64(all) * blockSize, Free: int64(available) * blockSize, Withheld: withheld * blockSize}
+}
+
+// Usable is the used room and the available room together, as in df's Use%.
+func (d Disk) Usable() int64 { return d.Size - d.Withheld }
 
 // WithInodes lowers Free to the share of the inodes that is left, as they can run out before the bytes do.
 func (d Disk) WithInodes(all, free uint64) Disk {
@@ -32,9 +43,9 @@ func (d Disk) FetchFloor() int64 { return d.Reserve() * 3 / 2 }
 // PressureFloor is the room that code snapshots and images leave free. Below it, a node raises an incident.
 func (d Disk) PressureFloor() int64 { return d.Reserve() * 5 / 4 }
 
-// Reserve is the room below which a node removes the files of ended jobs: 5 % of the disk, between 1 and 50 GiB, but
+// Reserve is the room below which a node removes the files of ended jobs: 5 % of the usable size, between 1 and 50 GiB, but
 // at most a fifth of a small disk.
-func (d Disk) Reserve() int64 { return min(max(d.Size/20, 1<<30), 50<<30, d.Size/5) }
+func (d Disk) Reserve() int64 { return min(max(d.Usable()/20, 1<<30), 50<<30, d.Usable()/5) }
 
 // JobFloor is the room below which a node empties its caches, and then stops jobs.
 func (d Disk) JobFloor() int64 { return d.Reserve() / 2 }

@@ -14,3 +14,11 @@ func TestTheStoreStopsFirstOnDisksOfEverySize(t *testing.T) {
 		}
 	}
 }
+
+func TestFloorsLeaveOutReservedBlocks(t *testing.T) {
+	d := DiskOfBlocks(1<<30, 252, 174, 12)
+	got := []int64{d.Size >> 30, d.Usable() >> 30, d.StoreFloor() >> 30}
+	if want := []int64{252, 90, 9}; !slices.Equal(got, want) {
+		t.Errorf("size, usable size and the store's floor in GiB: got %v, want %v", got, want)
+	}
+}

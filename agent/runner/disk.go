@@ -27,7 +27,7 @@ func (r *Runner) statDisk() disk {
 	if statfs(dir, &fs) != nil || unix.Stat(dir, &st) != nil {
 		return disk{}
 	}
-	bytes := workload.Disk{Size: int64(fs.Blocks) * int64(fs.Bsize), Free: int64(fs.Bavail) * int64(fs.Bsize)}
+	bytes := workload.DiskOfBlocks(int64(fs.Bsize), fs.Blocks, fs.Bfree, fs.Bavail)
 	return disk{Disk: bytes.WithInodes(fs.Files, fs.Ffree), perFile: bytes.BytesPerInode(fs.Files), device: st.Dev}
 }
 
@@ -88,7 +88,8 @@ func (r *Runner) shortage() workload.DiskShortage {
 	d, before := r.Disk(), r.FilesReport().Shortage.Pressure
 	s := workload.DiskShortage{FetchNeeds: r.inputs.fetchNeeds()}
 	if d.UnderPressure(before) {
-		trimmed := workload.Disk{Size: d.Size, Free: d.Free + r.idleInputBytes()}
+		trimmed := d
+		trimmed.Free += r.idleInputBytes()
 		s.Pressure = trimmed.UnderPressure(before)
 	}
 	if s.Pressure || s.FetchNeeds > 0 {

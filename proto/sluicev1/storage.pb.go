@@ -291,6 +291,7 @@ type DiskShortage struct {
 	FreeBytes       int64                  `protobuf:"varint,2,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
 	Pressure        bool                   `protobuf:"varint,3,opt,name=pressure,proto3" json:"pressure,omitempty"`                                        // the node is about to remove files
 	FetchNeedsBytes int64                  `protobuf:"varint,4,opt,name=fetch_needs_bytes,json=fetchNeedsBytes,proto3" json:"fetch_needs_bytes,omitempty"` // the free room for which the fetch of an input waits
+	WithheldBytes   int64                  `protobuf:"varint,5,opt,name=withheld_bytes,json=withheldBytes,proto3" json:"withheld_bytes,omitempty"`         // the empty part of the size that no ordinary account can use
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -349,6 +350,13 @@ func (x *DiskShortage) GetPressure() bool {
 func (x *DiskShortage) GetFetchNeedsBytes() int64 {
 	if x != nil {
 		return x.FetchNeedsBytes
+	}
+	return 0
+}
+
+func (x *DiskShortage) GetWithheldBytes() int64 {
+	if x != nil {
+		return x.WithheldBytes
 	}
 	return 0
 }
@@ -767,14 +775,15 @@ const file_sluice_v1_storage_proto_rawDesc = "" +
 	"\x04jobs\x18\x01 \x03(\v2\x16.sluice.v1.StoredFilesR\x04jobs\x12,\n" +
 	"\x06shares\x18\x02 \x03(\v2\x14.sluice.v1.DiskShareR\x06shares\x12\x1a\n" +
 	"\bcomplete\x18\x03 \x01(\bR\bcomplete\x123\n" +
-	"\bshortage\x18\x04 \x01(\v2\x17.sluice.v1.DiskShortageR\bshortage\"\x94\x01\n" +
+	"\bshortage\x18\x04 \x01(\v2\x17.sluice.v1.DiskShortageR\bshortage\"\xbb\x01\n" +
 	"\fDiskShortage\x12\x1d\n" +
 	"\n" +
 	"size_bytes\x18\x01 \x01(\x03R\tsizeBytes\x12\x1d\n" +
 	"\n" +
 	"free_bytes\x18\x02 \x01(\x03R\tfreeBytes\x12\x1a\n" +
 	"\bpressure\x18\x03 \x01(\bR\bpressure\x12*\n" +
-	"\x11fetch_needs_bytes\x18\x04 \x01(\x03R\x0ffetchNeedsBytes\"A\n" +
+	"\x11fetch_needs_bytes\x18\x04 \x01(\x03R\x0ffetchNeedsBytes\x12%\n" +
+	"\x0ewithheld_bytes\x18\x05 \x01(\x03R\rwithheldBytes\"A\n" +
 	"\x13GetDiskUsageRequest\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\"p\n" +

@@ -23,7 +23,7 @@ func DiskShareToProto(s workload.DiskShare) *pb.DiskShare {
 func FilesReportToProto(r workload.FilesReport) *pb.FilesReport {
 	m := &pb.FilesReport{Complete: r.Complete}
 	if s := r.Shortage; s.Size > 0 {
-		m.Shortage = &pb.DiskShortage{SizeBytes: s.Size, FreeBytes: s.Free, Pressure: s.Pressure, FetchNeedsBytes: s.FetchNeeds}
+		m.Shortage = &pb.DiskShortage{SizeBytes: s.Size, FreeBytes: s.Free, WithheldBytes: s.Withheld, Pressure: s.Pressure, FetchNeedsBytes: s.FetchNeeds}
 	}
 	for _, f := range r.Jobs {
 		m.Jobs = append(m.Jobs, &pb.StoredFiles{Job: f.Job.String(), Tenant: string(f.Tenant), Bytes: f.Bytes, Removal: f.Removal})
@@ -38,7 +38,7 @@ func FilesReportToProto(r workload.FilesReport) *pb.FilesReport {
 func FilesReportFromProto(m *pb.FilesReport) workload.FilesReport {
 	r := workload.FilesReport{Complete: m.GetComplete()}
 	if s := m.GetShortage(); s != nil {
-		disk := workload.Disk{Size: s.SizeBytes, Free: s.FreeBytes}
+		disk := workload.Disk{Size: s.SizeBytes, Free: s.FreeBytes, Withheld: s.WithheldBytes}
 		r.Shortage = workload.DiskShortage{Disk: disk, Pressure: s.Pressure, FetchNeeds: s.FetchNeedsBytes}
 	}
 	for _, f := range m.GetJobs() {

@@ -13,7 +13,7 @@ var (
 	membersDesc       = newDesc("raft_members", "Servers of the group as this one sees them.", "state")
 	hasLeaderDesc     = newDesc("raft_has_leader", "1 while this server leads, or knows a server that does.")
 	diskFreeDesc      = newDesc("disk_free_bytes", "Room that is left below the data directory.")
-	diskSizeDesc      = newDesc("disk_size_bytes", "Size of the file system that holds the data directory.")
+	diskSizeDesc      = newDesc("disk_size_bytes", "Size of the file system that holds the data directory, without its reserved blocks.")
 	diskLowDesc       = newDesc("disk_low", "1 while this server takes no commands because its disk is nearly full.")
 	clockDesc         = newDesc("clock_lead_seconds", "By how much the clock of this server runs ahead, or behind if negative; 0 while it can be relied on.")
 	certDesc          = newDesc("certificate_expiry_timestamp_seconds", "When a certificate of this server ends.", "certificate")

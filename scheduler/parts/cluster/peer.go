@@ -88,14 +88,15 @@ func (s *Service) troubleOf(id string, d *sluicev1.DescribeResponse) string {
 	return d.GetTrouble()
 }
 
-// diskSpace is what a file system may still take and its size, in bytes; -1
+// diskSpace is what a file system may still take and its usable size, in bytes; -1
 // where it does not tell.
 func diskSpace(dir string) (free, size int64) {
 	var fs syscall.Statfs_t
 	if err := syscall.Statfs(dir, &fs); err != nil {
 		return -1, -1
 	}
-	return int64(fs.Bavail) * fs.Bsize, int64(fs.Blocks) * fs.Bsize
+	d := workload.DiskOfBlocks(int64(fs.Bsize), fs.Blocks, fs.Bfree, fs.Bavail)
+	return d.Free, d.Usable()
 }
 
 // describeWait bounds the question to one other server.

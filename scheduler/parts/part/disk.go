@@ -17,6 +17,6 @@ func StatDisk(dir string) (workload.Disk, error) {
 	if err != nil {
 		return workload.Disk{}, workload.Errorf(workload.Unavailable, "the server cannot use its disk: %v", err).Hint("sluice doctor")
 	}
-	bytes := workload.Disk{Size: int64(fs.Blocks) * int64(fs.Bsize), Free: int64(fs.Bavail) * int64(fs.Bsize)}
+	bytes := workload.DiskOfBlocks(int64(fs.Bsize), fs.Blocks, fs.Bfree, fs.Bavail)
 	return bytes.WithInodes(fs.Files, fs.Ffree), nil
 }

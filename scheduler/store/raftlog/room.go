@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Room is what a file system may still take and its size, in bytes.
+// Room is what a file system may still take and its usable size, in bytes.
 type Room struct{ Free, Size int64 }
 
 // diskRoom asks the file system of a directory; a size of 0 means that it does
@@ -22,7 +22,8 @@ func diskRoom(dir string) Room {
 	if err := syscall.Statfs(dir, &fs); err != nil {
 		return Room{}
 	}
-	return Room{int64(fs.Bavail) * fs.Bsize, int64(fs.Blocks) * fs.Bsize}
+	d := workload.DiskOfBlocks(int64(fs.Bsize), fs.Blocks, fs.Bfree, fs.Bavail)
+	return Room{d.Free, d.Usable()}
 }
 
 // floor is the room below which a server neither leads nor takes commands. It is back when there is twice as much.
