@@ -42,6 +42,7 @@ const (
 	FromCheckpoint     Behaviour = "from-checkpoint"
 	LastingCheckpoints Behaviour = "lasting-checkpoints"
 	TariffDocuments    Behaviour = "tariff-documents"
+	UntriedPools       Behaviour = "untried-pools"
 	ArrivalOrder       Behaviour = "arrival-order"
 	NodeIncidents      Behaviour = "node-incidents"
 )
@@ -89,6 +90,7 @@ var Entries = []Entry{
 	{FromCheckpoint, 13, "checkpoint.from takes one job's checkpoint without its folder", "write ID_INDEX, and expect that job's files"},
 	{LastingCheckpoints, 13, "ended jobs keep their local checkpoints when their tenant needs room", "fetch those that you need"},
 	{TariffDocuments, 13, "tariff list and remove mean Tariff documents unless they have --site or --on", "use sluice policy get or delete"},
+	{UntriedPools, 14, "an edit of a pool or wallet reaches all miners at once, without a trial", "expect one device to try it first"},
 	{ArrivalOrder, 14, "equal jobs start by their wait, whatever their time limits", "order jobs with after or a priority"},
 	{NodeIncidents, 14, "the key of an incident of ASICs names their node, and no rack", "match such keys by their beginning"},
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // PoolProof says which login of a pool is known to work. A login without a record is unproven, so no edit of the policy
@@ -71,7 +72,8 @@ func (s *State) applyTried(c PoolTried) Result {
 	return Result{}
 }
 
-// passAllPools takes the logins of an upgraded cluster as proven, since its devices have them already.
+// passAllPools takes the logins of an upgraded cluster as proven, since its devices have them already. A cluster
+// that retires all earlier behaviours needs proofs from its raise on.
 func (s *State) passAllPools() {
 	for d := range s.Policy.OfKind(config.KindPool) {
 		if login, known := LoginOf(s.Policy, workload.PoolName(d.Name)); known {
@@ -109,5 +111,8 @@ func (s *State) ProofOf(name workload.PoolName) (workload.Login, PoolProof) {
 // pools must be able to move miners to a solo one at once.
 func (s *State) NeedsProof(name workload.PoolName) bool {
 	pool := s.Policy.Pool(name)
-	return pool != nil && pool.Scheme != config.SchemeSOLO && s.Has(FeaturePoolProofs) && s.Policy.Cluster().Payout == nil
+	if pool == nil || pool.Scheme == config.SchemeSOLO || s.Policy.Cluster().Payout != nil {
+		return false
+	}
+	return s.Has(FeaturePoolProofs) && !s.Keeps(legacy.UntriedPools)
 }
