@@ -53,7 +53,7 @@ func (d Disk) JobFloor() int64 { return d.Reserve() / 2 }
 // TrimFloor is the room below which stopped jobs lose their newest files.
 func (d Disk) TrimFloor() int64 { return d.Reserve() / 4 }
 
-// LogFloor is the room below which a node drops the output of jobs, and a server takes no commands.
+// LogFloor is the room below which a node drops the output of jobs, and a server takes no new jobs.
 func (d Disk) LogFloor() int64 { return min(d.TrimFloor(), 256<<20) }
 
 // UnderPressure reports whether the disk is short of room. Pressure ends a little above its floor, so that it does not flap.

@@ -113,7 +113,7 @@ func New(env part.Env, conf Config) (*Service, error) {
 		ID: env.Self, Dir: Dir(env.Dir), Listener: conf.Listener, Advertise: conf.Advertise, TLS: security, Others: others, Bootstrap: conf.Bootstrap,
 		Machine: conf.Machine, OnRestore: conf.Machine.Restored, AtLeast: conf.Machine.Recorded(),
 		Timers: conf.Timers, LeaderWait: conf.MinPeerTimeout, WriteDeadline: conf.WriteDeadline, Snapshots: conf.Snapshots,
-		Forwarder: (*forwarder)(s), Admit: s.admit, Refuses: s.refuses, Fatal: conf.Fatal, Logger: env.Logger,
+		Forwarder: (*forwarder)(s), Admit: s.admit, RoomOf: s.roomOf, Refuses: s.refuses, Fatal: conf.Fatal, Logger: env.Logger,
 	})
 	if err != nil {
 		return nil, err

@@ -119,6 +119,9 @@ type Config struct {
 	// says that this leader is not ready, and the proposer waits. It may be nil.
 	Admit func(command []byte) error
 
+	// RoomOf asks another server for its room, and whether it is low. It returns no room for one that
+	// cannot lead. Without it, a leader with a full disk stays.
+	RoomOf func(Server) (room Room, low bool)
 	// LeaderWait is how long Propose waits for an election to end before it
 	// says that there is no leader. 1.5 s when zero.
 	LeaderWait time.Duration

@@ -46,7 +46,7 @@ func (r *Replica) Transfer(ctx context.Context, id string) error {
 	// No further entries from here: who has the last one has all.
 	r.handing.Store(true)
 	defer r.handing.Store(false)
-	if err := r.Barrier(ctx); err != nil {
+	if err := r.barrier(ctx); err != nil { // On a full disk it deposes this leader, which serves as well.
 		return err
 	}
 	term, last := r.raft.CurrentTerm(), r.raft.LastIndex()

@@ -126,13 +126,12 @@ func TestFullDisk(t *testing.T) {
 		g := newVirtualGroup(t)
 		var full [3]atomic.Bool
 		ms := g.three(func(c *Config) {
-			i := c.ID[1] - '1'
-			c.room = func(string) Room {
+			shareRoom(c, func(i byte) int64 {
 				if full[i].Load() {
-					return Room{1 << 20, 1 << 40}
+					return 1
 				}
-				return Room{1 << 40, 1 << 40}
-			}
+				return 1 << 20
+			})
 		})
 		g.must(ms[0], 0)
 		full[0].Store(true)

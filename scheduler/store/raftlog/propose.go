@@ -129,7 +129,7 @@ func (r *Replica) apply(ctx context.Context, command []byte) (uint64, []byte, er
 	if d, ok := ctx.Deadline(); ok {
 		queue = min(queue, max(time.Until(d), time.Millisecond))
 	}
-	if r.keeper.low.Load() && r.IsLeader() {
+	if r.keeper.full.Load() && r.IsLeader() {
 		return 0, nil, r.errLow()
 	}
 	f := r.raft.ApplyLog(raft.Log{Data: command, Extensions: r.ask()}, queue)
@@ -224,6 +224,13 @@ func (r *Replica) noLeader() error {
 // every entry committed before. A new leader calls it before it decides
 // anything. It returns an error of kind NotLeader on another server.
 func (r *Replica) Barrier(ctx context.Context) error {
+	if r.noRoom() != nil { // The refused entry would depose this leader.
+		return r.errLow()
+	}
+	return r.barrier(ctx)
+}
+
+func (r *Replica) barrier(ctx context.Context) error {
 	return r.mapError(r.wait(ctx, r.raft.Barrier(0)))
 }
 

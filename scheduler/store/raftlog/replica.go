@@ -329,10 +329,8 @@ func (r *Replica) Trouble() error {
 		return r.broken
 	case r.lost != nil:
 		return r.lost
-	case r.keeper.low.Load():
-		return r.errLow()
 	}
-	return nil
+	return r.LacksRoom()
 }
 
 // Address is how peers reach this server's Raft.
@@ -379,7 +377,7 @@ type Stats struct {
 	Since     time.Time // when Leader was first heard of, or was lost
 	Servers   []Server
 	Broken    error  // why this server left the group; nil while its disk works
-	Low       bool   // the disk is nearly full: no commands from here
+	Low       bool   // the disk is nearly full: see LacksRoom
 	Verified  uint64 // stretches of the log that were read back and found right
 }
 

@@ -7,8 +7,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -26,7 +24,7 @@ func diskRoom(dir string) Room {
 	return Room{d.Free, d.Usable()}
 }
 
-// floor is the room below which a server neither leads nor takes commands. It is back when there is twice as much.
+// floor is the room below which a server is low. It is back when there is twice as much.
 func (r Room) floor() int64 { return workload.Disk{Size: r.Size}.LogFloor() }
 
 // keeper watches the room on the disk. A log that meets the end of its disk in the
@@ -34,8 +32,8 @@ func (r Room) floor() int64 { return workload.Disk{Size: r.Size}.LogFloor() }
 // started again; one that stops before goes on by itself.
 type keeper struct {
 	ask  func() Room
-	low  atomic.Bool // no commands from here, no leadership
-	full atomic.Bool // no entry of any leader either
+	low  atomic.Bool // The server leads only if no other has room.
+	full atomic.Bool // The server writes no entry.
 	room atomic.Pointer[Room]
 }
 
@@ -78,16 +76,28 @@ func (r *Replica) noRoom() error {
 // errLow is what a proposer is told.
 func (r *Replica) errLow() error {
 	room := r.keeper.room.Load()
-	return workload.Errorf(workload.Unavailable, "server %s takes no commands: its disk has %d MiB left, less than the %d MiB it keeps free", r.conf.ID, room.Free>>20, room.floor()>>20).
+	refused := "new jobs"
+	if r.keeper.full.Load() {
+		refused = "commands"
+	}
+	const text = "server %s takes no %s: its disk has %d MiB left, and it keeps %d MiB free"
+	return workload.Errorf(workload.Unavailable, text, r.conf.ID, refused, room.Free>>20, room.floor()>>20).
 		Hint("free up space under %s; the server resumes when %d MiB are free", r.conf.Dir, 2*room.floor()>>20)
 }
 
 // passive is how much slower a server with little room is to seek election.
 const passive = 10
 
-// keepRoom hands leadership over while the disk is nearly full. The others have
-// the log too; one that has as little room hands it on, and where none has, the
-// cluster can be read but not written.
+// LacksRoom returns an error while the disk is nearly full. The log then still takes commands, so that people can stop
+// work and free room. Config.Admit should refuse those that can wait.
+func (r *Replica) LacksRoom() error {
+	if r.keeper.low.Load() {
+		return r.errLow()
+	}
+	return nil
+}
+
+// keepRoom hands leadership over while the disk is nearly full, if another server is better off.
 func (r *Replica) keepRoom() {
 	tick := time.NewTicker(roomEvery)
 	defer tick.Stop()
@@ -102,32 +112,52 @@ func (r *Replica) keepRoom() {
 		}
 		turned := r.keeper.look()
 		low := r.keeper.low.Load()
-		if turned {
-			slower := time.Duration(1)
-			if low {
-				slower = passive
-				r.conf.Logger.Error("the disk is nearly full: this server takes no commands", "server", r.conf.ID, "err", r.errLow())
-			} else {
-				r.conf.Logger.Info("there is room on the disk again", "server", r.conf.ID)
-			}
-			rc := r.raft.ReloadableConfig()
-			rc.HeartbeatTimeout, rc.ElectionTimeout = slower*r.conf.Timers.Heartbeat, slower*r.conf.Timers.Election
-			if err := r.raft.ReloadConfig(rc); err != nil {
-				r.conf.Logger.Warn("cannot change the election timeout", "err", err)
-			}
+		if turned && low {
+			r.conf.Logger.Error("the disk is nearly full", "server", r.conf.ID, "err", r.errLow())
+		} else if turned {
+			r.conf.Logger.Info("there is room on the disk again", "server", r.conf.ID)
 		}
-		if low && r.raft.State() == raft.Leader && r.voters() > 1 {
-			_ = r.Transfer(context.Background(), "") // tried again at the next look
+		leads, successor := r.IsLeader(), ""
+		if low && leads {
+			successor = r.roomierVoter()
+		}
+		r.setPassive(low && (!leads || successor != "")) // A passive leader's heartbeats would be late too.
+		if successor != "" {
+			_ = r.Transfer(context.Background(), successor) // tried again at the next look
 		}
 	}
 }
 
-// voters counts the servers that vote.
-func (r *Replica) voters() (n int) {
+func (r *Replica) setPassive(on bool) {
+	slower := time.Duration(1)
+	if on {
+		slower = passive
+	}
+	rc := r.raft.ReloadableConfig()
+	if rc.HeartbeatTimeout == slower*r.conf.Timers.Heartbeat {
+		return
+	}
+	rc.HeartbeatTimeout, rc.ElectionTimeout = slower*r.conf.Timers.Heartbeat, slower*r.conf.Timers.Election
+	if err := r.raft.ReloadConfig(rc); err != nil {
+		r.conf.Logger.Warn("cannot change the election timeout", "err", err)
+	}
+}
+
+// roomierVoter returns the voter with the most room among those that would take more commands than this low server, or "".
+func (r *Replica) roomierVoter() (id string) {
+	var most int64
 	for _, s := range r.Servers() {
-		if s.Voter {
-			n++
+		if !s.Voter || s.ID == r.conf.ID || r.conf.RoomOf == nil {
+			continue
+		}
+		room, low := r.conf.RoomOf(s)
+		better := !low && room.Free >= room.floor()
+		if r.keeper.full.Load() {
+			better = room.Free >= room.floor()/3 // The margin keeps equal disks from taking turns.
+		}
+		if better && room.Free > most {
+			id, most = s.ID, room.Free
 		}
 	}
-	return n
+	return id
 }

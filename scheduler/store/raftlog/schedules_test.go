@@ -341,6 +341,11 @@ func (w *world) start(s *simServer, bootstrap bool) {
 		transport: func(r *Replica, _ hclog.Logger) transport {
 			return w.net.join(raftID(s.name, r.life), raft.ServerAddress(s.addr), r.stranger)
 		},
+		RoomOf: func(other Server) (Room, bool) {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			return w.servers[other.ID].room, false
+		},
 		room: func(string) Room {
 			w.mu.Lock()
 			defer w.mu.Unlock()
