@@ -41,14 +41,11 @@ func (p Peer) Propose(ctx context.Context, r *sluicev1.ProposeRequest) (*sluicev
 
 // Describe tells what only this server knows.
 func (p Peer) Describe(ctx context.Context, r *sluicev1.DescribeRequest) (*sluicev1.DescribeResponse, error) {
-	d := p.s.describe(ctx, r)
-	if r.Read {
-		var err error
-		if d.Applied, err = p.s.replica.ReadIndex(ctx); err != nil {
-			return nil, wire.ToStatus(err)
-		}
+	if !r.Read {
+		return p.s.describe(ctx, r), nil
 	}
-	return d, nil
+	applied, err := p.s.replica.ReadIndex(ctx) // A read must not wait for the status of other parts, such as etcd.
+	return &sluicev1.DescribeResponse{Id: p.s.Self, Applied: applied}, wire.ToStatus(err)
 }
 
 // describe is what only this server knows of itself.
