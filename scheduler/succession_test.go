@@ -3,6 +3,7 @@ package scheduler
 import (
 	"bytes"
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -57,8 +58,8 @@ func TestAuthorityIsReplaced(t *testing.T) {
 	if _, err := ask(true, false); workload.KindOf(err) != workload.Conflict {
 		t.Errorf("a switch to nobody: %v", err)
 	}
-	if m, err := ask(false, false); err != nil || m.Step != "trusted" {
-		t.Fatalf("%v, %v", m, err)
+	if m, err := ask(false, false); err != nil || m.Step != "trusted" || strings.Count(m.Certificates, "BEGIN CERT") != 2 {
+		t.Fatalf("got %v and %v, want both certificates at once", m, err)
 	}
 	if _, err := ask(false, false); workload.KindOf(err) != workload.Conflict {
 		t.Errorf("a third authority: %v", err)

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"crypto/x509"
+	"encoding/pem"
+	"slices"
 	"strings"
 	"time"
 
@@ -113,7 +115,12 @@ func (s *Service) followAuthority(ctx context.Context, a state.Authority) error 
 // laggingMachines lists the machines that have not reached this server's step. Only the leader
 // knows the nodes' steps.
 func (s *Service) laggingMachines(ctx context.Context) (who []string) {
-	wanted, v := s.keys.trust.Wanted(), s.group.View()
+	v := s.group.View()
+	isNext := func(ca *x509.Certificate) bool { return bytes.Equal(ca.Raw, v.Authority.CA) }
+	if v.Authority.Step != "" && !slices.ContainsFunc(s.keys.trust.Authorities(), isNext) { // All others would seem level with it.
+		return []string{"server/" + s.Self}
+	}
+	wanted := s.keys.trust.Wanted()
 	for _, m := range s.group.Servers() {
 		if d := s.group.Ask(ctx, m); d == nil || !bytes.Equal(d.Trusts, wanted) {
 			who = append(who, "server/"+m.ID)
@@ -130,12 +137,22 @@ func (s *Service) laggingMachines(ctx context.Context) (who []string) {
 // Describe tells how the authority stands. Only the leader knows which nodes have followed.
 func (s *Service) Describe(ctx context.Context) *sluicev1.Authority {
 	a := s.group.View().Authority
-	out := &sluicev1.Authority{Step: "none", Certificates: string(s.keys.trust.PEM()), UntilMs: s.keys.trust.CA().NotAfter.UnixMilli(), SinceMs: int64(a.Since), Keepers: a.Keepers, Holders: s.holders(ctx)}
+	out := &sluicev1.Authority{Step: "none", Certificates: s.certificates(a), UntilMs: s.keys.trust.CA().NotAfter.UnixMilli(), SinceMs: int64(a.Since), Keepers: a.Keepers, Holders: s.holders(ctx)}
 	if a.Step != "" {
 		out.Step = string(a.Step)
 		out.Waits = s.laggingMachines(ctx)
 	}
 	return out
+}
+
+// certificates returns the authorities that clients must trust, as PEM. This server may not have followed the log yet.
+func (s *Service) certificates(a state.Authority) string {
+	text := s.keys.trust.PEM()
+	next := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.CA})
+	if a.Step != "" && !bytes.Contains(text, next) {
+		text = append(text, next...)
+	}
+	return string(text)
 }
 
 // Replace takes one of the two steps that a person decides on.
