@@ -26,7 +26,7 @@ const guardPrefix = "guard:"
 func guard(dir string) int {
 	say := os.NewFile(ReadyFD, "answer")
 	unix.CloseOnExec(ReadyFD)
-	err := becomeWorkload(dir)
+	err := explainNoexec(becomeWorkload(dir))
 	fmt.Fprintln(say, strings.ReplaceAll(err.Error(), "\n", " "))
 	return 127
 }

@@ -42,6 +42,7 @@ func Command(a *command.App) *cobra.Command {
 func runDoctor(ctx context.Context, a *command.App) error {
 	c := doctor.Checkup{Checkup: &sluicev1.Checkup{}}
 	checkIsolation(c)
+	checkJobDisk(c)
 	checkServerFiles(c, setup.ServerSettings, setup.ServerAccount)
 	checkNodeCertificate(c, agentIdentityDir, time.Now())
 	if err := checkCluster(ctx, a, c); err != nil {
