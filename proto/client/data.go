@@ -5,8 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"os"
-	"path/filepath"
+	"runtime"
 	"time"
 
 	"google.golang.org/grpc"
@@ -29,9 +28,11 @@ type DataUpload struct {
 	Tenant       string // The default is the caller's only tenant.
 	// Progress gets the bytes that are done, those of them that had to be sent, and the total. It may be nil.
 	Progress func(done, sent, total int64)
+	// Follows gets the number of links whose targets outside the folder enter the set, and one name. It may be nil.
+	Follows func(links int, first string)
 }
 
-// UploadData stores a folder as a data set. It sends only what the store lacks, so a second call continues the first.
+// UploadData stores a folder or a file as a data set. It sends only what the store lacks, so a second call continues the first.
 func (c *Client) UploadData(ctx context.Context, u DataUpload) (*sluicev1.DataSet, error) {
 	set, err := c.uploadData(ctx, u)
 	if unreadable, is := errors.AsType[*fs.PathError](err); is {
@@ -41,23 +42,18 @@ func (c *Client) UploadData(ctx context.Context, u DataUpload) (*sluicev1.DataSe
 }
 
 func (c *Client) uploadData(ctx context.Context, u DataUpload) (*sluicev1.DataSet, error) {
-	root, err := os.OpenRoot(u.Folder)
+	set := filetree.Set{Path: u.Folder, MarkPrograms: runtime.GOOS == "windows"}
+	survey, err := set.Survey()
 	if err != nil {
 		return nil, err
 	}
-	defer root.Close()
-	absolute, err := filepath.Abs(u.Folder)
-	if err != nil {
-		return nil, err
-	}
-	packer := &filetree.Packer{Root: root, Path: ".", Name: ".", Aliases: []string{absolute}, Sparse: true, ContentOnly: true, FollowOutside: true}
-	total, err := packer.Size()
-	if err != nil {
-		return nil, err
-	}
-	if total == 0 { // A missing mount must not replace a set.
+	if survey.FileBytes == 0 { // A missing mount must not replace a set.
 		return nil, workload.Errorf(workload.Invalid, "%s holds no data", u.Folder).Hint("name the folder with the files")
 	}
+	if u.Follows != nil && survey.Followed > 0 {
+		u.Follows(survey.Followed, survey.FirstFollowed)
+	}
+	total := survey.ArchiveBytes
 	store := transfer.Store{Call: c.callData, RetryFor: uploadRetryFor}
 	upload, err := store.Open(ctx, &sluicev1.OpenUploadRequest{Name: u.Name, Tenant: u.Tenant, Bytes: total})
 	if err != nil {
@@ -66,15 +62,9 @@ func (c *Client) uploadData(ctx context.Context, u DataUpload) (*sluicev1.DataSe
 	if u.Progress != nil {
 		upload.Progress = func(done, sent int64) { u.Progress(min(done, total), sent, total) }
 	}
-	manifest, err := upload.Write(ctx, packer.Pack)
-	switch {
-	case err != nil:
+	manifest, err := upload.Write(ctx, set.Pack)
+	if err != nil {
 		return nil, err
-	case len(packer.Changed) > 0:
-		return nil, workload.Errorf(workload.Conflict, "%s changed while it was read", packer.Changed[0]).Hint("upload again; that sends only the rest")
-	case len(packer.Dangling) > 0:
-		return nil, workload.Errorf(workload.Invalid, "the link %s leads to nothing in the folder", packer.Dangling[0]).
-			Hint("replace or remove it, and upload again; that sends only the rest")
 	}
 	return upload.Finish(ctx, &sluicev1.FinishUploadRequest{Manifest: manifest})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
 )
 
 func uploadCommand(a *command.App) *cobra.Command {
@@ -21,7 +22,8 @@ func uploadCommand(a *command.App) *cobra.Command {
 		Short: "Store a folder as the newest version of a data set",
 		Long: "Store a folder as the newest version of a data set. The command sends only what\n" +
 			"the store lacks, so repeat it after a change or a break. Jobs that are already\n" +
-			"submitted keep their version. Older versions stay until their place is needed.",
+			"submitted keep their version. Older versions stay until their place is needed.\n" +
+			"A single file in place of FOLDER makes a set with that file.",
 		Example: "  sluice data upload images ./images",
 		Args:    command.Arguments("NAME", "FOLDER"),
 		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
@@ -32,10 +34,15 @@ func uploadCommand(a *command.App) *cobra.Command {
 			}
 			var sent int64
 			progress := a.Progress("uploading %s", args[0])
-			set, err := c.UploadData(cmd.Context(), client.DataUpload{Name: args[0], Folder: args[1], Tenant: tenant, Progress: func(done, sentSoFar, total int64) {
+			upload := client.DataUpload{Name: args[0], Folder: args[1], Tenant: tenant}
+			upload.Progress = func(done, sentSoFar, total int64) {
 				sent = sentSoFar
 				progress.Set(done, total)
-			}})
+			}
+			upload.Follows = func(links int, first string) {
+				fmt.Fprintf(a.Err, "following %s out of the folder, such as %s\n", display.Count(links, "link"), cli.Clean(first))
+			}
+			set, err := c.UploadData(cmd.Context(), upload)
 			progress.Stop()
 			if err != nil {
 				return err
