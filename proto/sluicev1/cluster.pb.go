@@ -445,6 +445,7 @@ type Member struct {
 	StoreTrouble    string           `protobuf:"bytes,22,opt,name=store_trouble,json=storeTrouble,proto3" json:"store_trouble,omitempty"`       // why it has not read the policy store for a while; empty: it has
 	BooksCondition  *Condition       `protobuf:"bytes,23,opt,name=books_condition,json=booksCondition,proto3" json:"books_condition,omitempty"` // books_copy for programs; absent: it makes no copy
 	StoreCondition  *Condition       `protobuf:"bytes,24,opt,name=store_condition,json=storeCondition,proto3" json:"store_condition,omitempty"` // store_trouble for programs; absent: it reads the store
+	DataStore       *DataStoreStatus `protobuf:"bytes,25,opt,name=data_store,json=dataStore,proto3" json:"data_store,omitempty"`                // absent for an earlier release
 	Settings        []*ServerSetting `protobuf:"bytes,30,rep,name=settings,proto3" json:"settings,omitempty"`
 	UnreadableFiles []string         `protobuf:"bytes,46,rep,name=unreadable_files,json=unreadableFiles,proto3" json:"unreadable_files,omitempty"` // files of feeds that it cannot read
 	unknownFields   protoimpl.UnknownFields
@@ -649,6 +650,13 @@ func (x *Member) GetStoreCondition() *Condition {
 	return nil
 }
 
+func (x *Member) GetDataStore() *DataStoreStatus {
+	if x != nil {
+		return x.DataStore
+	}
+	return nil
+}
+
 func (x *Member) GetSettings() []*ServerSetting {
 	if x != nil {
 		return x.Settings
@@ -732,6 +740,75 @@ func (x *ServerSetting) GetTrouble() string {
 	return ""
 }
 
+// DataStoreStatus describes the store of data sets and jobs' files, as one server sees it.
+type DataStoreStatus struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bytes         int64                  `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`                          // in the bucket by the log's count, or else in this server's folder
+	RoomBytes     int64                  `protobuf:"varint,2,opt,name=room_bytes,json=roomBytes,proto3" json:"room_bytes,omitempty"` // what this server's folder can still take
+	Bucket        bool                   `protobuf:"varint,3,opt,name=bucket,proto3" json:"bucket,omitempty"`
+	Trouble       string                 `protobuf:"bytes,4,opt,name=trouble,proto3" json:"trouble,omitempty"` // why the store takes or deletes no files
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DataStoreStatus) Reset() {
+	*x = DataStoreStatus{}
+	mi := &file_sluice_v1_cluster_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DataStoreStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DataStoreStatus) ProtoMessage() {}
+
+func (x *DataStoreStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_cluster_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DataStoreStatus.ProtoReflect.Descriptor instead.
+func (*DataStoreStatus) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *DataStoreStatus) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *DataStoreStatus) GetRoomBytes() int64 {
+	if x != nil {
+		return x.RoomBytes
+	}
+	return 0
+}
+
+func (x *DataStoreStatus) GetBucket() bool {
+	if x != nil {
+		return x.Bucket
+	}
+	return false
+}
+
+func (x *DataStoreStatus) GetTrouble() string {
+	if x != nil {
+		return x.Trouble
+	}
+	return ""
+}
+
 // StoreMember is one etcd that keeps the policy.
 type StoreMember struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -749,7 +826,7 @@ type StoreMember struct {
 
 func (x *StoreMember) Reset() {
 	*x = StoreMember{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[8]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -761,7 +838,7 @@ func (x *StoreMember) String() string {
 func (*StoreMember) ProtoMessage() {}
 
 func (x *StoreMember) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[8]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -774,7 +851,7 @@ func (x *StoreMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreMember.ProtoReflect.Descriptor instead.
 func (*StoreMember) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StoreMember) GetEndpoint() string {
@@ -849,7 +926,7 @@ type Backups struct {
 
 func (x *Backups) Reset() {
 	*x = Backups{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[9]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -861,7 +938,7 @@ func (x *Backups) String() string {
 func (*Backups) ProtoMessage() {}
 
 func (x *Backups) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[9]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -874,7 +951,7 @@ func (x *Backups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backups.ProtoReflect.Descriptor instead.
 func (*Backups) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Backups) GetNewestMs() int64 {
@@ -935,7 +1012,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[10]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -947,7 +1024,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[10]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -960,7 +1037,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TransferLeadershipRequest) GetServer() string {
@@ -982,7 +1059,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[11]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -994,7 +1071,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[11]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1007,7 +1084,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TransferLeadershipResponse) GetFrom() string {
@@ -1048,7 +1125,7 @@ type RemoveServerRequest struct {
 
 func (x *RemoveServerRequest) Reset() {
 	*x = RemoveServerRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[12]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1060,7 +1137,7 @@ func (x *RemoveServerRequest) String() string {
 func (*RemoveServerRequest) ProtoMessage() {}
 
 func (x *RemoveServerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[12]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1073,7 +1150,7 @@ func (x *RemoveServerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveServerRequest.ProtoReflect.Descriptor instead.
 func (*RemoveServerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RemoveServerRequest) GetServer() string {
@@ -1100,7 +1177,7 @@ type RemoveServerResponse struct {
 
 func (x *RemoveServerResponse) Reset() {
 	*x = RemoveServerResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[13]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1112,7 +1189,7 @@ func (x *RemoveServerResponse) String() string {
 func (*RemoveServerResponse) ProtoMessage() {}
 
 func (x *RemoveServerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[13]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1125,7 +1202,7 @@ func (x *RemoveServerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveServerResponse.ProtoReflect.Descriptor instead.
 func (*RemoveServerResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RemoveServerResponse) GetServer() string {
@@ -1151,7 +1228,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[14]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1163,7 +1240,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[14]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1176,7 +1253,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SaveSnapshotRequest) GetHistory() bool {
@@ -1195,7 +1272,7 @@ type SaveSnapshotResponse struct {
 
 func (x *SaveSnapshotResponse) Reset() {
 	*x = SaveSnapshotResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[15]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1207,7 +1284,7 @@ func (x *SaveSnapshotResponse) String() string {
 func (*SaveSnapshotResponse) ProtoMessage() {}
 
 func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[15]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1220,7 +1297,7 @@ func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SaveSnapshotResponse) GetData() []byte {
@@ -1239,7 +1316,7 @@ type RaiseCommandsRequest struct {
 
 func (x *RaiseCommandsRequest) Reset() {
 	*x = RaiseCommandsRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[16]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1251,7 +1328,7 @@ func (x *RaiseCommandsRequest) String() string {
 func (*RaiseCommandsRequest) ProtoMessage() {}
 
 func (x *RaiseCommandsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[16]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1264,7 +1341,7 @@ func (x *RaiseCommandsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseCommandsRequest.ProtoReflect.Descriptor instead.
 func (*RaiseCommandsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RaiseCommandsRequest) GetWithoutBackup() bool {
@@ -1285,7 +1362,7 @@ type RaiseCommandsResponse struct {
 
 func (x *RaiseCommandsResponse) Reset() {
 	*x = RaiseCommandsResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[17]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1297,7 +1374,7 @@ func (x *RaiseCommandsResponse) String() string {
 func (*RaiseCommandsResponse) ProtoMessage() {}
 
 func (x *RaiseCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[17]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1387,7 @@ func (x *RaiseCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseCommandsResponse.ProtoReflect.Descriptor instead.
 func (*RaiseCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RaiseCommandsResponse) GetFrom() int32 {
@@ -1348,7 +1425,7 @@ type FenceNodeRequest struct {
 
 func (x *FenceNodeRequest) Reset() {
 	*x = FenceNodeRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[18]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1360,7 +1437,7 @@ func (x *FenceNodeRequest) String() string {
 func (*FenceNodeRequest) ProtoMessage() {}
 
 func (x *FenceNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[18]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1373,7 +1450,7 @@ func (x *FenceNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceNodeRequest.ProtoReflect.Descriptor instead.
 func (*FenceNodeRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FenceNodeRequest) GetNode() string {
@@ -1418,7 +1495,7 @@ type FenceNodeResponse struct {
 
 func (x *FenceNodeResponse) Reset() {
 	*x = FenceNodeResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[19]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1430,7 +1507,7 @@ func (x *FenceNodeResponse) String() string {
 func (*FenceNodeResponse) ProtoMessage() {}
 
 func (x *FenceNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[19]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1443,7 +1520,7 @@ func (x *FenceNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceNodeResponse.ProtoReflect.Descriptor instead.
 func (*FenceNodeResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FenceNodeResponse) GetNode() string {
@@ -1501,7 +1578,7 @@ type FencedRank struct {
 
 func (x *FencedRank) Reset() {
 	*x = FencedRank{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[20]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1513,7 +1590,7 @@ func (x *FencedRank) String() string {
 func (*FencedRank) ProtoMessage() {}
 
 func (x *FencedRank) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[20]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1526,7 +1603,7 @@ func (x *FencedRank) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FencedRank.ProtoReflect.Descriptor instead.
 func (*FencedRank) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FencedRank) GetJob() string {
@@ -1568,7 +1645,7 @@ type ReleaseDeviceRequest struct {
 
 func (x *ReleaseDeviceRequest) Reset() {
 	*x = ReleaseDeviceRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[21]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1580,7 +1657,7 @@ func (x *ReleaseDeviceRequest) String() string {
 func (*ReleaseDeviceRequest) ProtoMessage() {}
 
 func (x *ReleaseDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[21]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1593,7 +1670,7 @@ func (x *ReleaseDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseDeviceRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReleaseDeviceRequest) GetDevice() string {
@@ -1629,7 +1706,7 @@ type ReleaseDeviceResponse struct {
 
 func (x *ReleaseDeviceResponse) Reset() {
 	*x = ReleaseDeviceResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[22]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1641,7 +1718,7 @@ func (x *ReleaseDeviceResponse) String() string {
 func (*ReleaseDeviceResponse) ProtoMessage() {}
 
 func (x *ReleaseDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[22]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1654,7 +1731,7 @@ func (x *ReleaseDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseDeviceResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReleaseDeviceResponse) GetDevice() string {
@@ -1714,7 +1791,7 @@ type SnapshotInfo struct {
 
 func (x *SnapshotInfo) Reset() {
 	*x = SnapshotInfo{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[23]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1726,7 +1803,7 @@ func (x *SnapshotInfo) String() string {
 func (*SnapshotInfo) ProtoMessage() {}
 
 func (x *SnapshotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[23]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1739,7 +1816,7 @@ func (x *SnapshotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotInfo.ProtoReflect.Descriptor instead.
 func (*SnapshotInfo) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SnapshotInfo) GetFile() string {
@@ -1895,7 +1972,7 @@ type ListedSnapshot struct {
 
 func (x *ListedSnapshot) Reset() {
 	*x = ListedSnapshot{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[24]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1907,7 +1984,7 @@ func (x *ListedSnapshot) String() string {
 func (*ListedSnapshot) ProtoMessage() {}
 
 func (x *ListedSnapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[24]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1920,7 +1997,7 @@ func (x *ListedSnapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedSnapshot.ProtoReflect.Descriptor instead.
 func (*ListedSnapshot) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListedSnapshot) GetFile() string {
@@ -1970,7 +2047,7 @@ type SnapshotRestored struct {
 
 func (x *SnapshotRestored) Reset() {
 	*x = SnapshotRestored{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[25]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1982,7 +2059,7 @@ func (x *SnapshotRestored) String() string {
 func (*SnapshotRestored) ProtoMessage() {}
 
 func (x *SnapshotRestored) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[25]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1995,7 +2072,7 @@ func (x *SnapshotRestored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRestored.ProtoReflect.Descriptor instead.
 func (*SnapshotRestored) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SnapshotRestored) GetDirectory() string {
@@ -2078,7 +2155,7 @@ type Checkup struct {
 
 func (x *Checkup) Reset() {
 	*x = Checkup{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[26]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2090,7 +2167,7 @@ func (x *Checkup) String() string {
 func (*Checkup) ProtoMessage() {}
 
 func (x *Checkup) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[26]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2103,7 +2180,7 @@ func (x *Checkup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkup.ProtoReflect.Descriptor instead.
 func (*Checkup) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{26}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Checkup) GetFindings() []*Finding {
@@ -2127,7 +2204,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[27]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2139,7 +2216,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[27]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2152,7 +2229,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Finding) GetCheck() string {
@@ -2223,7 +2300,7 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\bcommands\x18\n" +
 	" \x01(\x05R\bcommands\x12%\n" +
 	"\x0ecommands_ready\x18\v \x01(\x05R\rcommandsReady\x12,\n" +
-	"\x05store\x18\f \x03(\v2\x16.sluice.v1.StoreMemberR\x05store\"\x8d\a\n" +
+	"\x05store\x18\f \x03(\v2\x16.sluice.v1.StoreMemberR\x05store\"\xc8\a\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x14\n" +
@@ -2251,13 +2328,21 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\akeyless\x18\x15 \x01(\bR\akeyless\x12#\n" +
 	"\rstore_trouble\x18\x16 \x01(\tR\fstoreTrouble\x12=\n" +
 	"\x0fbooks_condition\x18\x17 \x01(\v2\x14.sluice.v1.ConditionR\x0ebooksCondition\x12=\n" +
-	"\x0fstore_condition\x18\x18 \x01(\v2\x14.sluice.v1.ConditionR\x0estoreCondition\x124\n" +
+	"\x0fstore_condition\x18\x18 \x01(\v2\x14.sluice.v1.ConditionR\x0estoreCondition\x129\n" +
+	"\n" +
+	"data_store\x18\x19 \x01(\v2\x1a.sluice.v1.DataStoreStatusR\tdataStore\x124\n" +
 	"\bsettings\x18\x1e \x03(\v2\x18.sluice.v1.ServerSettingR\bsettings\x12)\n" +
 	"\x10unreadable_files\x18. \x03(\tR\x0funreadableFiles\"g\n" +
 	"\rServerSetting\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05flags\x18\x02 \x01(\tR\x05flags\x12\x12\n" +
 	"\x04kept\x18\x03 \x01(\tR\x04kept\x12\x18\n" +
+	"\atrouble\x18\x04 \x01(\tR\atrouble\"x\n" +
+	"\x0fDataStoreStatus\x12\x14\n" +
+	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x1d\n" +
+	"\n" +
+	"room_bytes\x18\x02 \x01(\x03R\troomBytes\x12\x16\n" +
+	"\x06bucket\x18\x03 \x01(\bR\x06bucket\x12\x18\n" +
 	"\atrouble\x18\x04 \x01(\tR\atrouble\"\xd7\x01\n" +
 	"\vStoreMember\x12\x1a\n" +
 	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
@@ -2413,7 +2498,7 @@ func file_sluice_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_cluster_proto_rawDescData
 }
 
-var file_sluice_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_sluice_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_sluice_v1_cluster_proto_goTypes = []any{
 	(*KeepAuthorityRequest)(nil),       // 0: sluice.v1.KeepAuthorityRequest
 	(*GetAuthorityRequest)(nil),        // 1: sluice.v1.GetAuthorityRequest
@@ -2423,85 +2508,87 @@ var file_sluice_v1_cluster_proto_goTypes = []any{
 	(*GetMembersResponse)(nil),         // 5: sluice.v1.GetMembersResponse
 	(*Member)(nil),                     // 6: sluice.v1.Member
 	(*ServerSetting)(nil),              // 7: sluice.v1.ServerSetting
-	(*StoreMember)(nil),                // 8: sluice.v1.StoreMember
-	(*Backups)(nil),                    // 9: sluice.v1.Backups
-	(*TransferLeadershipRequest)(nil),  // 10: sluice.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 11: sluice.v1.TransferLeadershipResponse
-	(*RemoveServerRequest)(nil),        // 12: sluice.v1.RemoveServerRequest
-	(*RemoveServerResponse)(nil),       // 13: sluice.v1.RemoveServerResponse
-	(*SaveSnapshotRequest)(nil),        // 14: sluice.v1.SaveSnapshotRequest
-	(*SaveSnapshotResponse)(nil),       // 15: sluice.v1.SaveSnapshotResponse
-	(*RaiseCommandsRequest)(nil),       // 16: sluice.v1.RaiseCommandsRequest
-	(*RaiseCommandsResponse)(nil),      // 17: sluice.v1.RaiseCommandsResponse
-	(*FenceNodeRequest)(nil),           // 18: sluice.v1.FenceNodeRequest
-	(*FenceNodeResponse)(nil),          // 19: sluice.v1.FenceNodeResponse
-	(*FencedRank)(nil),                 // 20: sluice.v1.FencedRank
-	(*ReleaseDeviceRequest)(nil),       // 21: sluice.v1.ReleaseDeviceRequest
-	(*ReleaseDeviceResponse)(nil),      // 22: sluice.v1.ReleaseDeviceResponse
-	(*SnapshotInfo)(nil),               // 23: sluice.v1.SnapshotInfo
-	(*ListedSnapshot)(nil),             // 24: sluice.v1.ListedSnapshot
-	(*SnapshotRestored)(nil),           // 25: sluice.v1.SnapshotRestored
-	(*Checkup)(nil),                    // 26: sluice.v1.Checkup
-	(*Finding)(nil),                    // 27: sluice.v1.Finding
-	nil,                                // 28: sluice.v1.SnapshotInfo.JobsEntry
-	(*Condition)(nil),                  // 29: sluice.v1.Condition
-	(*MoveNodeRequest)(nil),            // 30: sluice.v1.MoveNodeRequest
-	(*ForgetDevicesRequest)(nil),       // 31: sluice.v1.ForgetDevicesRequest
-	(*DrainNodesRequest)(nil),          // 32: sluice.v1.DrainNodesRequest
-	(*ResumeNodesRequest)(nil),         // 33: sluice.v1.ResumeNodesRequest
-	(*RemoveNodeRequest)(nil),          // 34: sluice.v1.RemoveNodeRequest
-	(*MoveNodeResponse)(nil),           // 35: sluice.v1.MoveNodeResponse
-	(*ForgetDevicesResponse)(nil),      // 36: sluice.v1.ForgetDevicesResponse
-	(*DrainNodesResponse)(nil),         // 37: sluice.v1.DrainNodesResponse
-	(*ResumeNodesResponse)(nil),        // 38: sluice.v1.ResumeNodesResponse
-	(*RemoveNodeResponse)(nil),         // 39: sluice.v1.RemoveNodeResponse
+	(*DataStoreStatus)(nil),            // 8: sluice.v1.DataStoreStatus
+	(*StoreMember)(nil),                // 9: sluice.v1.StoreMember
+	(*Backups)(nil),                    // 10: sluice.v1.Backups
+	(*TransferLeadershipRequest)(nil),  // 11: sluice.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 12: sluice.v1.TransferLeadershipResponse
+	(*RemoveServerRequest)(nil),        // 13: sluice.v1.RemoveServerRequest
+	(*RemoveServerResponse)(nil),       // 14: sluice.v1.RemoveServerResponse
+	(*SaveSnapshotRequest)(nil),        // 15: sluice.v1.SaveSnapshotRequest
+	(*SaveSnapshotResponse)(nil),       // 16: sluice.v1.SaveSnapshotResponse
+	(*RaiseCommandsRequest)(nil),       // 17: sluice.v1.RaiseCommandsRequest
+	(*RaiseCommandsResponse)(nil),      // 18: sluice.v1.RaiseCommandsResponse
+	(*FenceNodeRequest)(nil),           // 19: sluice.v1.FenceNodeRequest
+	(*FenceNodeResponse)(nil),          // 20: sluice.v1.FenceNodeResponse
+	(*FencedRank)(nil),                 // 21: sluice.v1.FencedRank
+	(*ReleaseDeviceRequest)(nil),       // 22: sluice.v1.ReleaseDeviceRequest
+	(*ReleaseDeviceResponse)(nil),      // 23: sluice.v1.ReleaseDeviceResponse
+	(*SnapshotInfo)(nil),               // 24: sluice.v1.SnapshotInfo
+	(*ListedSnapshot)(nil),             // 25: sluice.v1.ListedSnapshot
+	(*SnapshotRestored)(nil),           // 26: sluice.v1.SnapshotRestored
+	(*Checkup)(nil),                    // 27: sluice.v1.Checkup
+	(*Finding)(nil),                    // 28: sluice.v1.Finding
+	nil,                                // 29: sluice.v1.SnapshotInfo.JobsEntry
+	(*Condition)(nil),                  // 30: sluice.v1.Condition
+	(*MoveNodeRequest)(nil),            // 31: sluice.v1.MoveNodeRequest
+	(*ForgetDevicesRequest)(nil),       // 32: sluice.v1.ForgetDevicesRequest
+	(*DrainNodesRequest)(nil),          // 33: sluice.v1.DrainNodesRequest
+	(*ResumeNodesRequest)(nil),         // 34: sluice.v1.ResumeNodesRequest
+	(*RemoveNodeRequest)(nil),          // 35: sluice.v1.RemoveNodeRequest
+	(*MoveNodeResponse)(nil),           // 36: sluice.v1.MoveNodeResponse
+	(*ForgetDevicesResponse)(nil),      // 37: sluice.v1.ForgetDevicesResponse
+	(*DrainNodesResponse)(nil),         // 38: sluice.v1.DrainNodesResponse
+	(*ResumeNodesResponse)(nil),        // 39: sluice.v1.ResumeNodesResponse
+	(*RemoveNodeResponse)(nil),         // 40: sluice.v1.RemoveNodeResponse
 }
 var file_sluice_v1_cluster_proto_depIdxs = []int32{
 	6,  // 0: sluice.v1.GetMembersResponse.members:type_name -> sluice.v1.Member
-	8,  // 1: sluice.v1.GetMembersResponse.store:type_name -> sluice.v1.StoreMember
-	9,  // 2: sluice.v1.Member.backups:type_name -> sluice.v1.Backups
-	29, // 3: sluice.v1.Member.books_condition:type_name -> sluice.v1.Condition
-	29, // 4: sluice.v1.Member.store_condition:type_name -> sluice.v1.Condition
-	7,  // 5: sluice.v1.Member.settings:type_name -> sluice.v1.ServerSetting
-	29, // 6: sluice.v1.Backups.condition:type_name -> sluice.v1.Condition
-	20, // 7: sluice.v1.FenceNodeResponse.ranks:type_name -> sluice.v1.FencedRank
-	28, // 8: sluice.v1.SnapshotInfo.jobs:type_name -> sluice.v1.SnapshotInfo.JobsEntry
-	27, // 9: sluice.v1.Checkup.findings:type_name -> sluice.v1.Finding
-	4,  // 10: sluice.v1.Cluster.GetMembers:input_type -> sluice.v1.GetMembersRequest
-	10, // 11: sluice.v1.Cluster.TransferLeadership:input_type -> sluice.v1.TransferLeadershipRequest
-	12, // 12: sluice.v1.Cluster.RemoveServer:input_type -> sluice.v1.RemoveServerRequest
-	14, // 13: sluice.v1.Cluster.SaveSnapshot:input_type -> sluice.v1.SaveSnapshotRequest
-	16, // 14: sluice.v1.Cluster.RaiseCommands:input_type -> sluice.v1.RaiseCommandsRequest
-	18, // 15: sluice.v1.Cluster.FenceNode:input_type -> sluice.v1.FenceNodeRequest
-	30, // 16: sluice.v1.Cluster.MoveNode:input_type -> sluice.v1.MoveNodeRequest
-	21, // 17: sluice.v1.Cluster.ReleaseDevice:input_type -> sluice.v1.ReleaseDeviceRequest
-	31, // 18: sluice.v1.Cluster.ForgetDevices:input_type -> sluice.v1.ForgetDevicesRequest
-	32, // 19: sluice.v1.Cluster.DrainNodes:input_type -> sluice.v1.DrainNodesRequest
-	33, // 20: sluice.v1.Cluster.ResumeNodes:input_type -> sluice.v1.ResumeNodesRequest
-	34, // 21: sluice.v1.Cluster.RemoveNode:input_type -> sluice.v1.RemoveNodeRequest
-	1,  // 22: sluice.v1.Cluster.GetAuthority:input_type -> sluice.v1.GetAuthorityRequest
-	2,  // 23: sluice.v1.Cluster.ReplaceAuthority:input_type -> sluice.v1.ReplaceAuthorityRequest
-	0,  // 24: sluice.v1.Cluster.KeepAuthority:input_type -> sluice.v1.KeepAuthorityRequest
-	5,  // 25: sluice.v1.Cluster.GetMembers:output_type -> sluice.v1.GetMembersResponse
-	11, // 26: sluice.v1.Cluster.TransferLeadership:output_type -> sluice.v1.TransferLeadershipResponse
-	13, // 27: sluice.v1.Cluster.RemoveServer:output_type -> sluice.v1.RemoveServerResponse
-	15, // 28: sluice.v1.Cluster.SaveSnapshot:output_type -> sluice.v1.SaveSnapshotResponse
-	17, // 29: sluice.v1.Cluster.RaiseCommands:output_type -> sluice.v1.RaiseCommandsResponse
-	19, // 30: sluice.v1.Cluster.FenceNode:output_type -> sluice.v1.FenceNodeResponse
-	35, // 31: sluice.v1.Cluster.MoveNode:output_type -> sluice.v1.MoveNodeResponse
-	22, // 32: sluice.v1.Cluster.ReleaseDevice:output_type -> sluice.v1.ReleaseDeviceResponse
-	36, // 33: sluice.v1.Cluster.ForgetDevices:output_type -> sluice.v1.ForgetDevicesResponse
-	37, // 34: sluice.v1.Cluster.DrainNodes:output_type -> sluice.v1.DrainNodesResponse
-	38, // 35: sluice.v1.Cluster.ResumeNodes:output_type -> sluice.v1.ResumeNodesResponse
-	39, // 36: sluice.v1.Cluster.RemoveNode:output_type -> sluice.v1.RemoveNodeResponse
-	3,  // 37: sluice.v1.Cluster.GetAuthority:output_type -> sluice.v1.Authority
-	3,  // 38: sluice.v1.Cluster.ReplaceAuthority:output_type -> sluice.v1.Authority
-	3,  // 39: sluice.v1.Cluster.KeepAuthority:output_type -> sluice.v1.Authority
-	25, // [25:40] is the sub-list for method output_type
-	10, // [10:25] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	9,  // 1: sluice.v1.GetMembersResponse.store:type_name -> sluice.v1.StoreMember
+	10, // 2: sluice.v1.Member.backups:type_name -> sluice.v1.Backups
+	30, // 3: sluice.v1.Member.books_condition:type_name -> sluice.v1.Condition
+	30, // 4: sluice.v1.Member.store_condition:type_name -> sluice.v1.Condition
+	8,  // 5: sluice.v1.Member.data_store:type_name -> sluice.v1.DataStoreStatus
+	7,  // 6: sluice.v1.Member.settings:type_name -> sluice.v1.ServerSetting
+	30, // 7: sluice.v1.Backups.condition:type_name -> sluice.v1.Condition
+	21, // 8: sluice.v1.FenceNodeResponse.ranks:type_name -> sluice.v1.FencedRank
+	29, // 9: sluice.v1.SnapshotInfo.jobs:type_name -> sluice.v1.SnapshotInfo.JobsEntry
+	28, // 10: sluice.v1.Checkup.findings:type_name -> sluice.v1.Finding
+	4,  // 11: sluice.v1.Cluster.GetMembers:input_type -> sluice.v1.GetMembersRequest
+	11, // 12: sluice.v1.Cluster.TransferLeadership:input_type -> sluice.v1.TransferLeadershipRequest
+	13, // 13: sluice.v1.Cluster.RemoveServer:input_type -> sluice.v1.RemoveServerRequest
+	15, // 14: sluice.v1.Cluster.SaveSnapshot:input_type -> sluice.v1.SaveSnapshotRequest
+	17, // 15: sluice.v1.Cluster.RaiseCommands:input_type -> sluice.v1.RaiseCommandsRequest
+	19, // 16: sluice.v1.Cluster.FenceNode:input_type -> sluice.v1.FenceNodeRequest
+	31, // 17: sluice.v1.Cluster.MoveNode:input_type -> sluice.v1.MoveNodeRequest
+	22, // 18: sluice.v1.Cluster.ReleaseDevice:input_type -> sluice.v1.ReleaseDeviceRequest
+	32, // 19: sluice.v1.Cluster.ForgetDevices:input_type -> sluice.v1.ForgetDevicesRequest
+	33, // 20: sluice.v1.Cluster.DrainNodes:input_type -> sluice.v1.DrainNodesRequest
+	34, // 21: sluice.v1.Cluster.ResumeNodes:input_type -> sluice.v1.ResumeNodesRequest
+	35, // 22: sluice.v1.Cluster.RemoveNode:input_type -> sluice.v1.RemoveNodeRequest
+	1,  // 23: sluice.v1.Cluster.GetAuthority:input_type -> sluice.v1.GetAuthorityRequest
+	2,  // 24: sluice.v1.Cluster.ReplaceAuthority:input_type -> sluice.v1.ReplaceAuthorityRequest
+	0,  // 25: sluice.v1.Cluster.KeepAuthority:input_type -> sluice.v1.KeepAuthorityRequest
+	5,  // 26: sluice.v1.Cluster.GetMembers:output_type -> sluice.v1.GetMembersResponse
+	12, // 27: sluice.v1.Cluster.TransferLeadership:output_type -> sluice.v1.TransferLeadershipResponse
+	14, // 28: sluice.v1.Cluster.RemoveServer:output_type -> sluice.v1.RemoveServerResponse
+	16, // 29: sluice.v1.Cluster.SaveSnapshot:output_type -> sluice.v1.SaveSnapshotResponse
+	18, // 30: sluice.v1.Cluster.RaiseCommands:output_type -> sluice.v1.RaiseCommandsResponse
+	20, // 31: sluice.v1.Cluster.FenceNode:output_type -> sluice.v1.FenceNodeResponse
+	36, // 32: sluice.v1.Cluster.MoveNode:output_type -> sluice.v1.MoveNodeResponse
+	23, // 33: sluice.v1.Cluster.ReleaseDevice:output_type -> sluice.v1.ReleaseDeviceResponse
+	37, // 34: sluice.v1.Cluster.ForgetDevices:output_type -> sluice.v1.ForgetDevicesResponse
+	38, // 35: sluice.v1.Cluster.DrainNodes:output_type -> sluice.v1.DrainNodesResponse
+	39, // 36: sluice.v1.Cluster.ResumeNodes:output_type -> sluice.v1.ResumeNodesResponse
+	40, // 37: sluice.v1.Cluster.RemoveNode:output_type -> sluice.v1.RemoveNodeResponse
+	3,  // 38: sluice.v1.Cluster.GetAuthority:output_type -> sluice.v1.Authority
+	3,  // 39: sluice.v1.Cluster.ReplaceAuthority:output_type -> sluice.v1.Authority
+	3,  // 40: sluice.v1.Cluster.KeepAuthority:output_type -> sluice.v1.Authority
+	26, // [26:41] is the sub-list for method output_type
+	11, // [11:26] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_cluster_proto_init() }
@@ -2518,7 +2605,7 @@ func file_sluice_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_cluster_proto_rawDesc), len(file_sluice_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   29,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -27,8 +27,8 @@ type DataSet struct {
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Tenant        string                 `protobuf:"bytes,2,opt,name=tenant,proto3" json:"tenant,omitempty"`
 	Version       string                 `protobuf:"bytes,3,opt,name=version,proto3" json:"version,omitempty"` // empty for an unfinished upload
-	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	State         string                 `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"` // newest, older, unfinished or damaged
+	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`    // of an unfinished upload: what has arrived
+	State         string                 `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"`     // newest, older, unfinished or damaged
 	Owner         string                 `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
 	UploadedMs    int64                  `protobuf:"varint,7,opt,name=uploaded_ms,json=uploadedMs,proto3" json:"uploaded_ms,omitempty"`
 	Bucket        bool                   `protobuf:"varint,8,opt,name=bucket,proto3" json:"bucket,omitempty"`    // false: it lies on the servers
@@ -232,7 +232,8 @@ type DataShare struct {
 	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
 	SetsBytes     int64                  `protobuf:"varint,2,opt,name=sets_bytes,json=setsBytes,proto3" json:"sets_bytes,omitempty"`
 	CopiesBytes   int64                  `protobuf:"varint,3,opt,name=copies_bytes,json=copiesBytes,proto3" json:"copies_bytes,omitempty"`
-	LimitBytes    int64                  `protobuf:"varint,4,opt,name=limit_bytes,json=limitBytes,proto3" json:"limit_bytes,omitempty"` // for each of the two
+	LimitBytes    int64                  `protobuf:"varint,4,opt,name=limit_bytes,json=limitBytes,proto3" json:"limit_bytes,omitempty"`            // for each of the two
+	LimitedByRoom bool                   `protobuf:"varint,5,opt,name=limited_by_room,json=limitedByRoom,proto3" json:"limited_by_room,omitempty"` // the servers' disks set the limit, which then holds for both together
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -293,6 +294,13 @@ func (x *DataShare) GetLimitBytes() int64 {
 		return x.LimitBytes
 	}
 	return 0
+}
+
+func (x *DataShare) GetLimitedByRoom() bool {
+	if x != nil {
+		return x.LimitedByRoom
+	}
+	return false
 }
 
 type DeleteDataSetRequest struct {
@@ -375,7 +383,7 @@ type OpenUploadRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                      // of the data set
 	Tenant        string                 `protobuf:"bytes,2,opt,name=tenant,proto3" json:"tenant,omitempty"`                                  // default: the caller's only one
-	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`                                   // the size of the files, so that a set beyond the share is refused at once
+	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`                                   // the least size of the archive, so that a set that cannot fit is refused at once
 	Dir           string                 `protobuf:"bytes,4,opt,name=dir,proto3" json:"dir,omitempty"`                                        // only a node sets it, from its order
 	Upload        uint64                 `protobuf:"varint,5,opt,name=upload,proto3" json:"upload,omitempty"`                                 // likewise
 	MissingBytes  int64                  `protobuf:"varint,6,opt,name=missing_bytes,json=missingBytes,proto3" json:"missing_bytes,omitempty"` // the size of the pieces to send, after an answer with count_first
@@ -462,7 +470,7 @@ type OpenUploadResponse struct {
 	Bucket bool                   `protobuf:"varint,3,opt,name=bucket,proto3" json:"bucket,omitempty"` // true: use LinkPiece; false: send the pieces to a server
 	// The pieces that the store has, as a manifest. Each takes 44 bytes: its upload (8), size (4) and SHA-256 (32), big-endian.
 	Stored []byte `protobuf:"bytes,4,opt,name=stored,proto3" json:"stored,omitempty"`
-	// The upload may need the place of older versions. Open it again with missing_bytes, so that none goes in vain.
+	// Room is tight. Open the upload again with missing_bytes, so that nothing is sent or deleted in vain.
 	CountFirst    bool `protobuf:"varint,5,opt,name=count_first,json=countFirst,proto3" json:"count_first,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -628,6 +636,7 @@ type PieceRequest struct {
 	Digest        string                 `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`  // the SHA-256, in hexadecimal
 	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`   // of a piece to store
 	Bucket        bool                   `protobuf:"varint,5,opt,name=bucket,proto3" json:"bucket,omitempty"` // of a piece to read
+	Md5           string                 `protobuf:"bytes,6,opt,name=md5,proto3" json:"md5,omitempty"`        // for LinkPiece, in base64; a bucket with Object Lock demands it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -697,9 +706,17 @@ func (x *PieceRequest) GetBucket() bool {
 	return false
 }
 
+func (x *PieceRequest) GetMd5() string {
+	if x != nil {
+		return x.Md5
+	}
+	return ""
+}
+
 type PieceLink struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Url           string                 `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
+	SignsMd5      bool                   `protobuf:"varint,2,opt,name=signs_md5,json=signsMd5,proto3" json:"signs_md5,omitempty"` // this server knows the field md5; the put must carry its value as Content-MD5
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -739,6 +756,13 @@ func (x *PieceLink) GetUrl() string {
 		return x.Url
 	}
 	return ""
+}
+
+func (x *PieceLink) GetSignsMd5() bool {
+	if x != nil {
+		return x.SignsMd5
+	}
+	return false
 }
 
 type PieceChunk struct {
@@ -1166,14 +1190,15 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\"l\n" +
 	"\x14ListDataSetsResponse\x12&\n" +
 	"\x04sets\x18\x01 \x03(\v2\x12.sluice.v1.DataSetR\x04sets\x12,\n" +
-	"\x06shares\x18\x02 \x03(\v2\x14.sluice.v1.DataShareR\x06shares\"\x86\x01\n" +
+	"\x06shares\x18\x02 \x03(\v2\x14.sluice.v1.DataShareR\x06shares\"\xae\x01\n" +
 	"\tDataShare\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x1d\n" +
 	"\n" +
 	"sets_bytes\x18\x02 \x01(\x03R\tsetsBytes\x12!\n" +
 	"\fcopies_bytes\x18\x03 \x01(\x03R\vcopiesBytes\x12\x1f\n" +
 	"\vlimit_bytes\x18\x04 \x01(\x03R\n" +
-	"limitBytes\"\x97\x01\n" +
+	"limitBytes\x12&\n" +
+	"\x0flimited_by_room\x18\x05 \x01(\bR\rlimitedByRoom\"\x97\x01\n" +
 	"\x14DeleteDataSetRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x14\n" +
@@ -1201,15 +1226,17 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\"2\n" +
 	"\x11CheckRoomResponse\x12\x1d\n" +
 	"\n" +
-	"room_bytes\x18\x01 \x01(\x03R\troomBytes\"~\n" +
+	"room_bytes\x18\x01 \x01(\x03R\troomBytes\"\x90\x01\n" +
 	"\fPieceRequest\x12\x10\n" +
 	"\x03dir\x18\x01 \x01(\tR\x03dir\x12\x16\n" +
 	"\x06upload\x18\x02 \x01(\x04R\x06upload\x12\x16\n" +
 	"\x06digest\x18\x03 \x01(\tR\x06digest\x12\x14\n" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x16\n" +
-	"\x06bucket\x18\x05 \x01(\bR\x06bucket\"\x1d\n" +
+	"\x06bucket\x18\x05 \x01(\bR\x06bucket\x12\x10\n" +
+	"\x03md5\x18\x06 \x01(\tR\x03md5\":\n" +
 	"\tPieceLink\x12\x10\n" +
-	"\x03url\x18\x01 \x01(\tR\x03url\"a\n" +
+	"\x03url\x18\x01 \x01(\tR\x03url\x12\x1b\n" +
+	"\tsigns_md5\x18\x02 \x01(\bR\bsignsMd5\"a\n" +
 	"\n" +
 	"PieceChunk\x12-\n" +
 	"\x05piece\x18\x01 \x01(\v2\x17.sluice.v1.PieceRequestR\x05piece\x12\x12\n" +

@@ -1433,6 +1433,7 @@ type DescribeResponse struct {
 	BooksCondition   *Condition       `protobuf:"bytes,23,opt,name=books_condition,json=booksCondition,proto3" json:"books_condition,omitempty"`       // see Member
 	StoreCondition   *Condition       `protobuf:"bytes,24,opt,name=store_condition,json=storeCondition,proto3" json:"store_condition,omitempty"`       // see Member
 	NoticesCondition *Condition       `protobuf:"bytes,25,opt,name=notices_condition,json=noticesCondition,proto3" json:"notices_condition,omitempty"` // notices_trouble for programs
+	DataStore        *DataStoreStatus `protobuf:"bytes,26,opt,name=data_store,json=dataStore,proto3" json:"data_store,omitempty"`
 	Settings         []*ServerSetting `protobuf:"bytes,30,rep,name=settings,proto3" json:"settings,omitempty"`
 	Faults           []*Finding       `protobuf:"bytes,31,rep,name=faults,proto3" json:"faults,omitempty"`                              // lasting findings of doctor without an incident of their own, where it leads
 	StoreMember      *StoreMember     `protobuf:"bytes,32,opt,name=store_member,json=storeMember,proto3" json:"store_member,omitempty"` // its embedded member, in a cluster of several servers
@@ -1673,6 +1674,13 @@ func (x *DescribeResponse) GetNoticesCondition() *Condition {
 	return nil
 }
 
+func (x *DescribeResponse) GetDataStore() *DataStoreStatus {
+	if x != nil {
+		return x.DataStore
+	}
+	return nil
+}
+
 func (x *DescribeResponse) GetSettings() []*ServerSetting {
 	if x != nil {
 		return x.Settings
@@ -1780,7 +1788,7 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\bprogress\x18) \x03(\v2\x16.sluice.v1.RunProgressR\bprogress\"8\n" +
 	"\tNodeHeard\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
-	"\tsilent_ms\x18\x02 \x01(\x03R\bsilentMs\"\xb8\t\n" +
+	"\tsilent_ms\x18\x02 \x01(\x03R\bsilentMs\"\xf3\t\n" +
 	"\x10DescribeResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x18\n" +
@@ -1813,7 +1821,9 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\x0fnotices_trouble\x18\x16 \x01(\tR\x0enoticesTrouble\x12=\n" +
 	"\x0fbooks_condition\x18\x17 \x01(\v2\x14.sluice.v1.ConditionR\x0ebooksCondition\x12=\n" +
 	"\x0fstore_condition\x18\x18 \x01(\v2\x14.sluice.v1.ConditionR\x0estoreCondition\x12A\n" +
-	"\x11notices_condition\x18\x19 \x01(\v2\x14.sluice.v1.ConditionR\x10noticesCondition\x124\n" +
+	"\x11notices_condition\x18\x19 \x01(\v2\x14.sluice.v1.ConditionR\x10noticesCondition\x129\n" +
+	"\n" +
+	"data_store\x18\x1a \x01(\v2\x1a.sluice.v1.DataStoreStatusR\tdataStore\x124\n" +
 	"\bsettings\x18\x1e \x03(\v2\x18.sluice.v1.ServerSettingR\bsettings\x12*\n" +
 	"\x06faults\x18\x1f \x03(\v2\x12.sluice.v1.FindingR\x06faults\x129\n" +
 	"\fstore_member\x18  \x01(\v2\x16.sluice.v1.StoreMemberR\vstoreMember2\x8e\b\n" +
@@ -1884,11 +1894,12 @@ var file_sluice_v1_peer_proto_goTypes = []any{
 	(*Backups)(nil),                // 32: sluice.v1.Backups
 	(*FeedFault)(nil),              // 33: sluice.v1.FeedFault
 	(*Condition)(nil),              // 34: sluice.v1.Condition
-	(*ServerSetting)(nil),          // 35: sluice.v1.ServerSetting
-	(*Finding)(nil),                // 36: sluice.v1.Finding
-	(*StoreMember)(nil),            // 37: sluice.v1.StoreMember
-	(*EnrollRequest)(nil),          // 38: sluice.v1.EnrollRequest
-	(*EnrollResponse)(nil),         // 39: sluice.v1.EnrollResponse
+	(*DataStoreStatus)(nil),        // 35: sluice.v1.DataStoreStatus
+	(*ServerSetting)(nil),          // 36: sluice.v1.ServerSetting
+	(*Finding)(nil),                // 37: sluice.v1.Finding
+	(*StoreMember)(nil),            // 38: sluice.v1.StoreMember
+	(*EnrollRequest)(nil),          // 39: sluice.v1.EnrollRequest
+	(*EnrollResponse)(nil),         // 40: sluice.v1.EnrollResponse
 }
 var file_sluice_v1_peer_proto_depIdxs = []int32{
 	28, // 0: sluice.v1.ExamineResponse.checkup:type_name -> sluice.v1.Checkup
@@ -1903,44 +1914,45 @@ var file_sluice_v1_peer_proto_depIdxs = []int32{
 	34, // 9: sluice.v1.DescribeResponse.books_condition:type_name -> sluice.v1.Condition
 	34, // 10: sluice.v1.DescribeResponse.store_condition:type_name -> sluice.v1.Condition
 	34, // 11: sluice.v1.DescribeResponse.notices_condition:type_name -> sluice.v1.Condition
-	35, // 12: sluice.v1.DescribeResponse.settings:type_name -> sluice.v1.ServerSetting
-	36, // 13: sluice.v1.DescribeResponse.faults:type_name -> sluice.v1.Finding
-	37, // 14: sluice.v1.DescribeResponse.store_member:type_name -> sluice.v1.StoreMember
-	13, // 15: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
-	15, // 16: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
-	17, // 17: sluice.v1.Peer.CheckAddresses:input_type -> sluice.v1.CheckAddressesRequest
-	15, // 18: sluice.v1.Peer.CancelJoin:input_type -> sluice.v1.JoinRequest
-	20, // 19: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
-	22, // 20: sluice.v1.Peer.FetchTrends:input_type -> sluice.v1.FetchTrendsRequest
-	24, // 21: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
-	38, // 22: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
-	11, // 23: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
-	15, // 24: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
-	7,  // 25: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
-	9,  // 26: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
-	4,  // 27: sluice.v1.Peer.GetTime:input_type -> sluice.v1.GetTimeRequest
-	0,  // 28: sluice.v1.Peer.GetSetup:input_type -> sluice.v1.GetSetupRequest
-	2,  // 29: sluice.v1.Peer.JoinEtcd:input_type -> sluice.v1.JoinEtcdRequest
-	14, // 30: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
-	16, // 31: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
-	18, // 32: sluice.v1.Peer.CheckAddresses:output_type -> sluice.v1.CheckAddressesResponse
-	16, // 33: sluice.v1.Peer.CancelJoin:output_type -> sluice.v1.JoinResponse
-	21, // 34: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
-	23, // 35: sluice.v1.Peer.FetchTrends:output_type -> sluice.v1.TrendsChunk
-	27, // 36: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
-	39, // 37: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
-	12, // 38: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
-	6,  // 39: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
-	8,  // 40: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
-	10, // 41: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
-	5,  // 42: sluice.v1.Peer.GetTime:output_type -> sluice.v1.GetTimeResponse
-	1,  // 43: sluice.v1.Peer.GetSetup:output_type -> sluice.v1.GetSetupResponse
-	3,  // 44: sluice.v1.Peer.JoinEtcd:output_type -> sluice.v1.JoinEtcdResponse
-	30, // [30:45] is the sub-list for method output_type
-	15, // [15:30] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	35, // 12: sluice.v1.DescribeResponse.data_store:type_name -> sluice.v1.DataStoreStatus
+	36, // 13: sluice.v1.DescribeResponse.settings:type_name -> sluice.v1.ServerSetting
+	37, // 14: sluice.v1.DescribeResponse.faults:type_name -> sluice.v1.Finding
+	38, // 15: sluice.v1.DescribeResponse.store_member:type_name -> sluice.v1.StoreMember
+	13, // 16: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
+	15, // 17: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
+	17, // 18: sluice.v1.Peer.CheckAddresses:input_type -> sluice.v1.CheckAddressesRequest
+	15, // 19: sluice.v1.Peer.CancelJoin:input_type -> sluice.v1.JoinRequest
+	20, // 20: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
+	22, // 21: sluice.v1.Peer.FetchTrends:input_type -> sluice.v1.FetchTrendsRequest
+	24, // 22: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
+	39, // 23: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
+	11, // 24: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
+	15, // 25: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
+	7,  // 26: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
+	9,  // 27: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
+	4,  // 28: sluice.v1.Peer.GetTime:input_type -> sluice.v1.GetTimeRequest
+	0,  // 29: sluice.v1.Peer.GetSetup:input_type -> sluice.v1.GetSetupRequest
+	2,  // 30: sluice.v1.Peer.JoinEtcd:input_type -> sluice.v1.JoinEtcdRequest
+	14, // 31: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
+	16, // 32: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
+	18, // 33: sluice.v1.Peer.CheckAddresses:output_type -> sluice.v1.CheckAddressesResponse
+	16, // 34: sluice.v1.Peer.CancelJoin:output_type -> sluice.v1.JoinResponse
+	21, // 35: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
+	23, // 36: sluice.v1.Peer.FetchTrends:output_type -> sluice.v1.TrendsChunk
+	27, // 37: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
+	40, // 38: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
+	12, // 39: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
+	6,  // 40: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
+	8,  // 41: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
+	10, // 42: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
+	5,  // 43: sluice.v1.Peer.GetTime:output_type -> sluice.v1.GetTimeResponse
+	1,  // 44: sluice.v1.Peer.GetSetup:output_type -> sluice.v1.GetSetupResponse
+	3,  // 45: sluice.v1.Peer.JoinEtcd:output_type -> sluice.v1.JoinEtcdResponse
+	31, // [31:46] is the sub-list for method output_type
+	16, // [16:31] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_peer_proto_init() }
