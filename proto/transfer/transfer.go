@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -23,6 +24,8 @@ const (
 	// pieceTimeout lets four of the largest pieces share 500 kbit/s.
 	pieceTimeout = 10 * time.Minute
 	maxPause     = 8 * time.Second
+	// firstContact is how long an upload tries what has never worked for it, as that is seldom a passing fault.
+	firstContact = 10 * time.Second
 	// MaxList bounds a message that lists stored pieces.
 	MaxList = 8 * pieces.MaxSize
 )
@@ -36,6 +39,10 @@ type Store struct {
 }
 
 func (s Store) retry(ctx context.Context, step func(context.Context, sluicev1.DataClient) error) error {
+	return s.retryUnless(ctx, func() bool { return false }, step)
+}
+
+func (s Store) retryUnless(ctx context.Context, hopeless func() bool, step func(context.Context, sluicev1.DataClient) error) error {
 	var waited time.Duration
 	for pause := time.Second / 4; ; pause = min(2*pause, maxPause) {
 		try, cancel := context.WithTimeout(ctx, pieceTimeout)
@@ -43,7 +50,7 @@ func (s Store) retry(ctx context.Context, step func(context.Context, sluicev1.Da
 		cancel()
 		kind := workload.KindOf(err)
 		passes := kind == workload.Unavailable || kind == workload.NotLeader || workload.WaitOf(err) > 0
-		if err == nil || !passes || waited >= s.RetryFor || !pace.Sleep(ctx, pause) {
+		if err == nil || !passes || hopeless() || waited >= s.RetryFor || !pace.Sleep(ctx, pause) {
 			return err
 		}
 		waited += pause
@@ -68,6 +75,8 @@ type Upload struct {
 	request *sluicev1.OpenUploadRequest
 	open    *sluicev1.OpenUploadResponse
 
+	putFailed, reached atomic.Bool // They describe the bucket.
+
 	mu         sync.Mutex
 	stored     map[pieces.Digest]pieces.ID
 	done, sent int64
@@ -76,12 +85,14 @@ type Upload struct {
 // Open begins or continues an upload.
 func (s Store) Open(ctx context.Context, req *sluicev1.OpenUploadRequest) (*Upload, error) {
 	u := &Upload{store: s, request: req, stored: map[pieces.Digest]pieces.ID{}}
-	err := s.Call(ctx, func(c sluicev1.DataClient) (err error) {
+	began := time.Now()
+	hopeless := func() bool { return time.Since(began) >= firstContact }
+	err := s.retryUnless(ctx, hopeless, func(ctx context.Context, c sluicev1.DataClient) (err error) {
 		u.open, err = c.OpenUpload(ctx, req, grpc.MaxCallRecvMsgSize(MaxList))
 		return err
 	})
 	if err != nil {
-		return nil, wire.FromStatus(err)
+		return nil, err
 	}
 	stored, err := pieces.Decode(u.open.GetStored())
 	for _, p := range stored {
@@ -90,8 +101,8 @@ func (s Store) Open(ctx context.Context, req *sluicev1.OpenUploadRequest) (*Uplo
 	return u, err
 }
 
-// checkRoom counts the pieces that the store lacks, if the server asks for that, and fails unless they fit. No older
-// version then goes for an upload that cannot end.
+// checkRoom counts the pieces that the store lacks, if the server asks for that, and fails unless they fit. Nothing is
+// then sent or deleted for an upload that cannot end.
 func (u *Upload) checkRoom(ctx context.Context, pack func(io.Writer) error) error {
 	if !u.open.GetCountFirst() {
 		return nil
@@ -130,12 +141,14 @@ func (u *Upload) put(ctx context.Context, digest pieces.Digest, data []byte) (pi
 		return id, nil
 	}
 	req := &sluicev1.PieceRequest{Dir: u.open.GetDir(), Upload: id.Upload, Digest: digest.String(), Bytes: size}
-	err := u.store.retry(ctx, func(ctx context.Context, c sluicev1.DataClient) error {
-		if u.open.GetBucket() {
-			return putInBucket(ctx, c, req, data)
-		}
-		return PutPiece(ctx, c, req, bytes.NewReader(data))
-	})
+	var err error
+	if u.open.GetBucket() {
+		err = u.putInBucket(ctx, req, data)
+	} else {
+		err = u.store.retry(ctx, func(ctx context.Context, c sluicev1.DataClient) error {
+			return PutPiece(ctx, c, req, bytes.NewReader(data))
+		})
+	}
 	if err == nil {
 		u.count(size, size)
 	}

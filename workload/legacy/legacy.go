@@ -43,6 +43,7 @@ const (
 	LastingCheckpoints Behaviour = "lasting-checkpoints"
 	TariffDocuments    Behaviour = "tariff-documents"
 	UntriedPools       Behaviour = "untried-pools"
+	FixedDataShares    Behaviour = "fixed-data-shares"
 	ArrivalOrder       Behaviour = "arrival-order"
 	NodeIncidents      Behaviour = "node-incidents"
 )
@@ -91,6 +92,7 @@ var Entries = []Entry{
 	{LastingCheckpoints, 13, "ended jobs keep their local checkpoints when their tenant needs room", "fetch those that you need"},
 	{TariffDocuments, 13, "tariff list and remove mean Tariff documents unless they have --site or --on", "use sluice policy get or delete"},
 	{UntriedPools, 14, "an edit of a pool or wallet reaches all miners at once, without a trial", "expect one device to try it first"},
+	{FixedDataShares, 14, "one tenant may take all room of the store on the servers", "give large tenants limits.data"},
 	{ArrivalOrder, 14, "equal jobs start by their wait, whatever their time limits", "order jobs with after or a priority"},
 	{NodeIncidents, 14, "the key of an incident of ASICs names their node, and no rack", "match such keys by their beginning"},
 }

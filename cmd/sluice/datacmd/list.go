@@ -30,9 +30,13 @@ func listCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			for _, s := range r.GetShares() {
+				limit := "each may take"
+				if s.GetLimitedByRoom() {
+					limit = "the servers' disks allow both together"
+				}
 				if s.GetSetsBytes()+s.GetCopiesBytes() > 0 {
-					fmt.Fprintf(a.Err, "tenant %s: %s in data sets, %s in copies of jobs; each may take %s\n", cli.Clean(s.GetTenant()),
-						workload.FormatBytes(s.GetSetsBytes()), workload.FormatBytes(s.GetCopiesBytes()), workload.FormatBytes(s.GetLimitBytes()))
+					fmt.Fprintf(a.Err, "tenant %s: %s in data sets, %s in copies of jobs; %s %s\n", cli.Clean(s.GetTenant()),
+						workload.FormatBytes(s.GetSetsBytes()), workload.FormatBytes(s.GetCopiesBytes()), limit, workload.FormatBytes(s.GetLimitBytes()))
 				}
 			}
 			return nil

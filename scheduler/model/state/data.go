@@ -35,6 +35,8 @@ type Data struct {
 // StoreHealth is the result of the leader's last checks.
 type StoreHealth struct {
 	Fault string `json:"fault,omitempty"`
+	// DeleteFault is why the bucket deletes nothing. Unlike Fault, it makes no job wait.
+	DeleteFault string `json:"delete_fault,omitempty" since:"15"`
 	// Missing lists the trees that lack a piece.
 	Missing []TreeID `json:"missing,omitempty"`
 }

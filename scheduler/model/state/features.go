@@ -129,6 +129,7 @@ const (
 	FeatureFilling      Feature = Version15 // The log knows which GPUs another scheduler owns and has allocated.
 	FeatureKeptVersions Feature = Version15 // An older version of a data set stays until its place is needed, or a person deletes it.
 	FeaturePoolProofs   Feature = Version15 // A new login of a pool proves itself on one device first.
+	FeatureDeleteFaults Feature = Version15 // The log records that the store's bucket deletes nothing.
 	FeatureStopCauses   Feature = Version15 // A stop records its cause, and a start the bids that it has passed.
 	FeatureControl      Feature = Version15 // An ASIC has a level of control, and a watched one has an income.
 	FeatureOwnDraws     Feature = Version15 // A miner's draw follows its own mode and rate, also in its node's plan.

@@ -50,6 +50,7 @@ type Store struct {
 	location part.Setting[Location]
 	folder   folder
 	pending  pending
+	counted  usageCache
 	statDisk func(dir string) (workload.Disk, error)
 	boot     workload.BootID // A node with the same one runs on this machine.
 	evicting sync.Mutex      // It lets one makeRoom run at a time.

@@ -1,6 +1,7 @@
 package datastore
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -8,15 +9,11 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
-	"github.com/sluice-project/sluice/scheduler/store/backup/place"
 	"github.com/sluice-project/sluice/workload"
 )
 
-const (
-	probeEvery = 15 * time.Second
-	// probeTimeout is the time after which a bucket counts as too slow.
-	probeTimeout = 20 * time.Second
-)
+// probeEvery paces the checks of the servers' folder, and of a bucket that fails.
+const probeEvery = 15 * time.Second
 
 // Lead checks the store during a term, and tidies the bucket.
 func (s *Store) Lead(ctx context.Context) error {
@@ -27,35 +24,42 @@ func (s *Store) Lead(ctx context.Context) error {
 
 // watch logs a fault once two probes in a row have failed.
 func (s *Store) watch(location Location) part.Pass {
-	failed := false
+	var failed [2]bool // These are the two kinds of fault at the last probe.
+	probe := bucketProbe{bucket: location.Bucket}
 	return func(ctx context.Context) time.Duration {
 		if (location.Address == "" && !s.cluster.View().Data.InUse()) || s.Prepare(ctx) != nil {
 			return time.Second
 		}
-		err, again := s.probe(ctx, location.Bucket), failed
-		failed = err != nil
-		if failed && !again {
+		v, before := s.cluster.View(), failed
+		var fault, deleteFault error
+		if location.Bucket == nil {
+			_, fault = s.planRoom(ctx, roomFor(0))
+		} else {
+			fault, deleteFault = probe.run(ctx, v.Data.Prefix+"/probe")
+		}
+		failed = [2]bool{fault != nil, deleteFault != nil}
+		if failed != before && cmp.Or(fault, deleteFault) != nil {
 			return time.Second
 		}
 		s.setHealth(ctx, func(h *state.StoreHealth) {
-			if err == nil {
-				h.Fault = ""
-			} else if h.Fault == "" { // Each error has other ports and ids.
-				h.Fault = part.Clip(strings.TrimSuffix(err.Error()+"; "+workload.NextOf(err), "; "))
+			h.Fault = faultText(h.Fault, fault)
+			if fault == nil && v.Has(state.FeatureDeleteFaults) {
+				h.DeleteFault = faultText(h.DeleteFault, deleteFault)
 			}
 		})
-		return probeEvery
+		if location.Bucket == nil || fault != nil {
+			return probeEvery
+		}
+		return listEvery
 	}
 }
 
-func (s *Store) probe(ctx context.Context, bucket *place.Bucket) error {
-	if bucket == nil {
-		_, err := s.planRoom(ctx, roomFor(0))
-		return err
+// faultText keeps the first words of a lasting fault, as each error has other ports and ids.
+func faultText(logged string, err error) string {
+	if err == nil {
+		return ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	return bucket.Write(ctx, s.cluster.View().Data.Prefix+"/probe", strings.NewReader(s.env.Cluster+"\n"))
+	return cmp.Or(logged, part.Clip(strings.TrimSuffix(err.Error()+"; "+workload.NextOf(err), "; ")))
 }
 
 // audit logs the trees that lack a piece.
@@ -83,7 +87,7 @@ func (s *Store) setHealth(ctx context.Context, change func(*state.StoreHealth)) 
 	old := s.cluster.View().Data.StoreHealth
 	health := old
 	change(&health)
-	if ctx.Err() != nil || (health.Fault == old.Fault && slices.Equal(health.Missing, old.Missing)) {
+	if ctx.Err() != nil || (health.Fault == old.Fault && health.DeleteFault == old.DeleteFault && slices.Equal(health.Missing, old.Missing)) {
 		return
 	}
 	if err := s.record(ctx, state.DataChanged{Checked: &health}); err != nil {

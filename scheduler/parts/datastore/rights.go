@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -43,7 +44,7 @@ func ownSet(ctx context.Context, v *state.View, tenant, name string) (state.SetN
 		set.Tenant = own[0]
 	}
 	if !workload.ValidName(name) {
-		return set, workload.FieldErrorf(workload.Invalid, "name", "%.80q is not a name", name).Hint("use 1 to 63 of a-z, 0-9 and -")
+		return set, workload.FieldErrorf(workload.Invalid, "name", "%.80q is not a name", name).Hint("%s", nameHint(name))
 	}
 	if err := r.CheckSubmit(set.Tenant, ""); err != nil {
 		return set, err
@@ -56,6 +57,15 @@ func ownSet(ctx context.Context, v *state.View, tenant, name string) (state.SetN
 		return set, workload.Errorf(workload.Denied, "the data set %s belongs to %s", name, owner).Hint("choose another name; this one is for %s", subject.Controllers())
 	}
 	return set, nil
+}
+
+// nameHint suggests a valid name.
+func nameHint(typed string) string {
+	const rule = "use 1 to 63 of a-z, 0-9 and -"
+	if name := strings.NewReplacer("_", "-", ".", "-", " ", "-").Replace(strings.ToLower(typed)); workload.ValidName(name) {
+		return rule + ", as in " + name
+	}
+	return rule
 }
 
 // ownUpload returns an open upload to which the caller may add. To a stranger it looks closed.

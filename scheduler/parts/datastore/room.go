@@ -1,6 +1,7 @@
 package datastore
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"os"
@@ -35,7 +36,7 @@ func (s *Store) checkRoom(level floor) (lack int64, _ error) {
 	lack = level(d) - d.Free
 	const text = "the store is full: server %s lacks %s, as it keeps %s of its disk free for jobs and the log"
 	return lack, workload.Errorf(workload.Exhausted, text, s.env.Self, workload.FormatBytes(lack), workload.FormatBytes(d.StoreFloor())).
-		Hint("delete data sets, or have an admin free that disk or move the store to a bucket")
+		Hint("delete sets or unfinished uploads of sluice data list, or have an admin free that disk or move the store to a bucket")
 }
 
 // fits refuses bytes for which something would have to go.
@@ -218,7 +219,7 @@ func (s *Store) roomOnMajority(ctx context.Context, bytes int64) (int64, error) 
 const maxOverhead = 4
 
 // checkUpload refuses an upload that the servers' disks cannot take beside the other running uploads. It reports whether the
-// caller should count the missing pieces first, because versions may have to go for them.
+// caller should count the missing pieces first, because they may not fit.
 func (s *Store) checkUpload(ctx context.Context, u state.Upload, req *sluicev1.OpenUploadRequest,
 	usable map[pieces.Piece]bool) (countFirst bool, _ error) {
 	minMissing, begun := req.GetBytes(), false
@@ -234,6 +235,8 @@ func (s *Store) checkUpload(ctx context.Context, u state.Upload, req *sluicev1.O
 	missing = min(missing, v.Policy.DataShareOf(u.Tenant))
 	others := s.pending.announce(v, u, missing)
 	room, err := s.roomOnMajority(ctx, others+missing+missing/100) // A piece fills its last block.
+	left, beyondHalf := s.checkHalf(v, u, missing, req.GetBytes(), 0)
+	err = cmp.Or(err, beyondHalf)
 	if err != nil {
 		s.pending.announce(v, u, 0)
 	}
@@ -241,6 +244,6 @@ func (s *Store) checkUpload(ctx context.Context, u state.Upload, req *sluicev1.O
 		empty := state.UploadFinished{Tree: workload.Tree{Dir: u.Dir, Upload: u.Upload}}
 		_ = s.commit(ctx, state.DataChanged{Finish: &empty}) // Otherwise it expires.
 	}
-	tight := u.Job != 0 || req.GetBytes() > (room-others-pieces.MaxSize)/maxOverhead // A node names no size.
-	return tight && !counted && len(evictable(v)) > 0, err
+	tight := u.Job != 0 || req.GetBytes() > (min(room-others, left)-pieces.MaxSize)/maxOverhead // A node names no size.
+	return tight && !counted, err
 }

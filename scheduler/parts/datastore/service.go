@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/md5"
 	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"io"
 	"io/fs"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/transfer"
@@ -36,6 +39,9 @@ func (s *Store) Service() sluicev1.DataServer {
 
 func toStatus(err *error) { *err = wire.ToStatus(*err) }
 
+// countTimeout bounds the wait of a list for the bucket.
+const countTimeout = 3 * time.Second
+
 func (s service) ListDataSets(ctx context.Context, req *sluicev1.ListDataSetsRequest) (*sluicev1.ListDataSetsResponse, error) {
 	v, m := s.cluster.View(), &sluicev1.ListDataSetsResponse{}
 	r, copies := rights(ctx, v), v.CopyBytes()
@@ -47,19 +53,21 @@ func (s service) ListDataSets(ctx context.Context, req *sluicev1.ListDataSetsReq
 			m.Sets = append(m.Sets, describe(v, set, i))
 		}
 	}
+	counting, cancel := context.WithTimeout(ctx, countTimeout)
+	defer cancel()
 	for _, u := range v.Data.Uploads {
 		if u.Set != "" && shown(u.Tenant) {
 			m.Sets = append(m.Sets, &sluicev1.DataSet{Name: u.Set, Tenant: string(u.Tenant), State: "unfinished", Owner: u.Owner,
-				UploadedMs: int64(u.Opened), Bucket: u.Bucket})
+				UploadedMs: int64(u.Opened), Bucket: u.Bucket, Bytes: s.arrivedBytes(counting, u)})
 		}
 	}
 	slices.SortStableFunc(m.Sets, func(a, b *sluicev1.DataSet) int {
 		return cmp.Or(cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Name, b.Name))
 	})
+	folder := s.usage(0)
 	for _, tenant := range r.SubmitsFor(v.Policy) {
 		if shown(tenant) {
-			m.Shares = append(m.Shares, &sluicev1.DataShare{Tenant: string(tenant), SetsBytes: v.Data.SetBytes(tenant), CopiesBytes: copies[tenant],
-				LimitBytes: v.Policy.DataShareOf(tenant)})
+			m.Shares = append(m.Shares, describeShare(v, tenant, copies[tenant], folder))
 		}
 	}
 	return m, nil
@@ -159,6 +167,9 @@ func newPiece(req *sluicev1.PieceRequest) (pieces.Piece, error) {
 	if req.GetBytes() < 1 || req.GetBytes() > pieces.MaxSize {
 		return pieces.Piece{}, workload.Errorf(workload.Invalid, "bytes: a piece has 1 to %d", pieces.MaxSize)
 	}
+	if sum, err := base64.StdEncoding.DecodeString(req.GetMd5()); req.GetMd5() != "" && (err != nil || len(sum) != md5.Size) {
+		return pieces.Piece{}, workload.Errorf(workload.Invalid, "md5: must be %d bytes in base64", md5.Size)
+	}
 	id, err := pieces.ParseID(req.GetUpload(), req.GetDigest())
 	return pieces.Piece{ID: id, Size: req.GetBytes()}, cmp.Or(err, checkDir(req.GetDir()))
 }
@@ -176,8 +187,8 @@ func (s service) LinkPiece(ctx context.Context, req *sluicev1.PieceRequest) (_ *
 	if err != nil {
 		return nil, err
 	}
-	link, err := bucket.WriteLink(ctx, p.Path(req.GetDir()), p.Size)
-	return &sluicev1.PieceLink{Url: link}, err
+	link, err := bucket.WriteLink(ctx, p.Path(req.GetDir()), p.Size, req.GetMd5())
+	return &sluicev1.PieceLink{Url: link, SignsMd5: true}, err
 }
 
 func (s service) PutPiece(stream sluicev1.Data_PutPieceServer) (err error) {

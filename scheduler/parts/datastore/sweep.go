@@ -32,7 +32,7 @@ type sweeper struct {
 
 // Run keeps this server's folder in step with the log.
 func (s *Store) Run(ctx context.Context) error {
-	return part.Run(ctx, s.sweepLoop, part.Pass(s.yieldRoom).Repeat, s.yieldToFetches().Repeat)
+	return part.Run(ctx, s.sweepLoop, part.Pass(s.yieldRoom).Repeat, s.yieldToFetches().Repeat, part.Pass(s.renewUsage).Repeat)
 }
 
 func (s *Store) sweepLoop(ctx context.Context) error {

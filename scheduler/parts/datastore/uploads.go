@@ -29,6 +29,10 @@ func (s *Store) openSet(ctx context.Context, tenant, name string, size int64) (s
 	if err := v.CheckShare(set.Tenant, max(size, others+size)); err != nil {
 		return state.Upload{}, err
 	}
+	if most := int64(pieces.MaxCount) * pieces.MaxSize; size > most {
+		return state.Upload{}, workload.Errorf(workload.Invalid, "a version holds at most %s", workload.FormatBytes(most)).
+			Hint("split the files into several data sets")
+	}
 	if err := s.Prepare(ctx); err != nil {
 		return state.Upload{}, err
 	}
@@ -89,6 +93,9 @@ func (s *Store) admit(ctx context.Context, dir string, p pieces.Piece, inBucket 
 		return workload.Errorf(workload.Invalid, "the upload takes its pieces the other way").Hint("see bucket in the answer of OpenUpload")
 	}
 	v := s.cluster.View()
+	if _, err := s.checkHalf(v, u, p.Size, 0, time.Minute); err != nil {
+		return err
+	}
 	if err := s.pending.add(v, u, p); err != nil {
 		return err
 	}
@@ -135,7 +142,7 @@ func (s *Store) verify(ctx context.Context, u state.Upload, digest string) (stat
 type pending struct {
 	mu      sync.Mutex
 	uploads map[state.TreeID]*pendingUpload
-	// copies is the view's CopyBytes at the log index copiesAt. That sum reads every job, which is too slow for each piece.
+	// copies is the view's CopyBytes at the log index copiesAt.
 	copies   map[workload.TenantName]int64
 	copiesAt uint64
 }
@@ -146,9 +153,21 @@ type pendingUpload struct {
 	// announced is what the upload has yet to send, and active the time of its last call.
 	announced int64
 	active    time.Time
-	// kept is what must stay of its tenant's sets at the log index keptAt. That sum reads every job too.
-	kept   int64
-	keptAt uint64
+	logged    loggedBytes
+}
+
+// loggedBytes is what must stay of an upload's tenant at a log index. The sums read every job, which is too slow for each piece.
+type loggedBytes struct {
+	index                     uint64
+	ownSet, otherSets, copies int64
+}
+
+// expected returns what a running upload has yet to send. It accepts nil.
+func (u *pendingUpload) expected() int64 {
+	if u == nil || time.Since(u.active) >= announcedFor {
+		return 0
+	}
+	return u.announced
 }
 
 // announcedFor is how long a silent upload keeps others from its room.
@@ -171,8 +190,8 @@ func (p *pending) announce(v *state.View, u state.Upload, bytes int64) (others i
 	p.dropClosed(v)
 	p.touch(u).announced = bytes
 	for id, other := range p.uploads {
-		if id != u.TreeID && time.Since(other.active) < announcedFor {
-			others += other.announced
+		if id != u.TreeID {
+			others += other.expected()
 		}
 	}
 	return others
@@ -188,19 +207,20 @@ func (p *pending) dropClosed(v *state.View) {
 // minPieceCost is the least that a piece counts for, which bounds their number.
 const minPieceCost = 4 << 10
 
-// loggedBytes returns what the log counts against the share of an upload, without the versions that its end may drop. p.mu is held.
-func (p *pending) loggedBytes(v *state.View, u state.Upload) int64 {
-	if u.Job == 0 {
-		own, set := p.uploads[u.TreeID], state.SetName{Tenant: u.Tenant, Name: u.Set}
-		if own.keptAt != v.Index {
-			own.kept, own.keptAt = v.KeptBytesBeside(set)+v.KeptSet(set).Bytes(), v.Index
-		}
-		return own.kept
+// logged leaves out the versions that the upload's end may drop. p.mu is held.
+func (p *pending) logged(v *state.View, u state.Upload) loggedBytes {
+	own, set := p.touch(u), state.SetName{Tenant: u.Tenant, Name: u.Set}
+	if own.logged.index == v.Index {
+		return own.logged
 	}
 	if p.copiesAt != v.Index {
 		p.copies, p.copiesAt = v.CopyBytes(), v.Index
 	}
-	return p.copies[u.Tenant]
+	own.logged = loggedBytes{index: v.Index, copies: p.copies[u.Tenant]}
+	if u.Job == 0 || !u.Bucket { // The many copies into a bucket share no limit with sets.
+		own.logged.ownSet, own.logged.otherSets = v.KeptSet(set).Bytes(), v.KeptBytesBeside(set)
+	}
+	return own.logged
 }
 
 func (p *pending) add(v *state.View, u state.Upload, piece pieces.Piece) error {
@@ -208,7 +228,11 @@ func (p *pending) add(v *state.View, u state.Upload, piece pieces.Piece) error {
 	defer p.mu.Unlock()
 	p.dropClosed(v)
 	own, cost := p.touch(u), max(piece.Size, minPieceCost)
-	total := p.loggedBytes(v, u)
+	logged := p.logged(v, u)
+	total := logged.copies
+	if u.Job == 0 {
+		total = logged.ownSet + logged.otherSets
+	}
 	for id, counted := range p.uploads {
 		if other := v.Data.Uploads[id.Dir]; other.Tenant == u.Tenant && (other.Job == 0) == (u.Job == 0) {
 			total += counted.bytes

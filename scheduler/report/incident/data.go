@@ -25,6 +25,9 @@ func (l *list) findStoreFaults() {
 			"upload the damaged versions again, or delete them; after a change of --store, copy the old bucket's objects or go back to it",
 			"The store has lost pieces of %s%s", subjectOf(broken[0]), andOthers(len(broken)))
 	}
+	if d.DeleteFault != "" {
+		add("deletion", "let the bucket's key delete; uploads and jobs go on", "The store frees no room: %s", d.DeleteFault)
+	}
 	if d.Fault != "" { // It explains the nodes' faults too.
 		add("failing", "repair the store; running jobs go on", "The store takes no files: %s", d.Fault)
 		return

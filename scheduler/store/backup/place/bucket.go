@@ -104,8 +104,8 @@ func (b *Bucket) responseError(res minio.ErrorResponse) error {
 		return err.Hint("the key needs to list the bucket, and to put, get and delete below %s/%s", b.bucket, b.prefix)
 	case res.StatusCode == http.StatusNotFound:
 		return err.Hint("check the name, or make the bucket %s", b.bucket)
-	case res.StatusCode/100 == 3:
-		return err.Hint("set AWS_REGION to the bucket's region, or name its own host")
+	case res.StatusCode/100 == 3 || res.Code == "AuthorizationHeaderMalformed":
+		return err.Hint("set AWS_REGION to the bucket's region")
 	}
 	return err
 }
@@ -196,9 +196,13 @@ func (b *Bucket) ReadLink(ctx context.Context, name string) (string, error) {
 	return b.link(ctx, http.MethodGet, name, nil)
 }
 
-// WriteLink returns an address at which anybody can put one object of a size.
-func (b *Bucket) WriteLink(ctx context.Context, name string, size int64) (string, error) {
-	return b.link(ctx, http.MethodPut, name, http.Header{"Content-Length": {strconv.FormatInt(size, 10)}})
+// WriteLink returns an address at which anybody can put one object of a size, and with an MD5 unless that is empty.
+func (b *Bucket) WriteLink(ctx context.Context, name string, size int64, md5Text string) (string, error) {
+	signed := http.Header{"Content-Length": {strconv.FormatInt(size, 10)}}
+	if md5Text != "" {
+		signed.Set("Content-MD5", md5Text)
+	}
+	return b.link(ctx, http.MethodPut, name, signed)
 }
 
 func (b *Bucket) link(ctx context.Context, method, name string, signed http.Header) (link string, err error) {

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/minio/minio-go/v7/pkg/s3utils"
+
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -96,7 +98,7 @@ func Open(address string, access Access) (Place, error) {
 // OpenBucket is Open for an address that must name a bucket. Errors name its purpose.
 func OpenBucket(purpose, address string, access Access) (*Bucket, error) {
 	rest, isBucket := strings.CutPrefix(address, "s3:")
-	bad := func(format string, args ...any) error {
+	bad := func(format string, args ...any) *workload.Error {
 		return workload.Errorf(workload.Invalid, "bucket for "+purpose+": "+format, args...).Hint("write it as s3:https://HOST/BUCKET/PREFIX, or s3://BUCKET/PREFIX at Amazon")
 	}
 	if path, amazon := strings.CutPrefix(rest, "//"); amazon {
@@ -110,7 +112,8 @@ func OpenBucket(purpose, address string, access Access) (*Bucket, error) {
 		return nil, bad("this is no address") // The address is not quoted, because it may hold a key.
 	}
 	if u.Scheme == "http" && !loopback(u.Hostname()) {
-		return nil, bad("http:// would send jobs and accounts in the clear to %s", u.Hostname())
+		return nil, bad("http:// would send jobs and accounts in the clear to %s", u.Hostname()).
+			Hint("give the bucket a certificate, and write https://; SSL_CERT_FILE names a private CA")
 	}
 	bucket, prefix, _ := strings.Cut(strings.Trim(u.Path, "/"), "/")
 	if bucket == "" {
@@ -122,7 +125,7 @@ func OpenBucket(purpose, address string, access Access) (*Bucket, error) {
 	if prefix != "" {
 		prefix += "/"
 	}
-	access.Region = cmp.Or(access.Region, "us-east-1") // Stores without regions expect this one.
+	access.Region = cmp.Or(access.Region, s3utils.GetRegionFromURL(*u), "us-east-1") // Stores without regions expect the last.
 	return &Bucket{base: url.URL{Scheme: u.Scheme, Host: u.Host}, bucket: bucket, prefix: prefix, access: access}, nil
 }
 

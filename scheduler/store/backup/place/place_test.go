@@ -198,3 +198,13 @@ func TestTemporaryKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestARegionalHostNamesItsRegion(t *testing.T) {
+	bucket, err := OpenBucket("test", "s3:https://s3.eu-west-1.amazonaws.com/sluice", Access{Key: "key", Secret: "secret"}) // It sends nothing.
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := bucket.access.Region, "eu-west-1"; got != want {
+		t.Errorf("got the region %q, want %q", got, want)
+	}
+}
