@@ -230,7 +230,7 @@ func (s *Server) make() error {
 	checks := s.env.Panics.Restarting("doctor", s.alarms.RunChecks(s.checkRegularly))
 	s.cluster.Attach(cluster.Parts{
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions, Store: s.policy,
-		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings, s.env.Panics},
+		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings, s.env.Panics, s.data},
 		Duties: []part.Loop{s.policy.Lead, s.rounds.Lead, s.sessions.Lead, s.runDuties, s.alarms.Lead, checks, s.settings.After(s.record.Lead), s.grid.Lead,
 			s.env.Panics.Restarting("store", s.settings.After(s.data.Lead))},
 	})
@@ -378,6 +378,8 @@ func (s *Server) core() api.Core {
 func (s *Server) host() part.Host {
 	h := s.cluster.Host()
 	h.Backup, h.BackupFails = s.record.LastBackup()
+	h.StoreBytes, h.StoreRoom, h.StoreCounted = s.data.FolderUsage()
+	h.EtcdBytes, h.EtcdQuota = s.policy.MemberSize()
 	h.Certificates = map[string]time.Time{"server": s.keys.Credential().Leaf().NotAfter, "authority": s.keys.Trust().CA().NotAfter}
 	return h
 }

@@ -14,7 +14,7 @@ var (
 	hasLeaderDesc     = newDesc("raft_has_leader", "1 while this server leads, or knows a server that does.")
 	diskFreeDesc      = newDesc("disk_free_bytes", "Room that is left below the data directory.")
 	diskSizeDesc      = newDesc("disk_size_bytes", "Size of the file system that holds the data directory, without its reserved blocks.")
-	diskLowDesc       = newDesc("disk_low", "1 while this server takes no commands because its disk is nearly full.")
+	diskLowDesc       = newDesc("disk_low", "1 while this server takes no new jobs because its disk is nearly full.")
 	clockDesc         = newDesc("clock_lead_seconds", "By how much the clock of this server runs ahead, or behind if negative; 0 while it can be relied on.")
 	certDesc          = newDesc("certificate_expiry_timestamp_seconds", "When a certificate of this server ends.", "certificate")
 	backupDesc        = newDesc("backup_timestamp_seconds", "When the newest backup was taken through this server; 0 = none since it has its data.")
@@ -41,6 +41,7 @@ func (m *Metrics) collectHost(gauge gaugeFunc, g part.Group) {
 		gauge(diskFreeDesc, float64(h.Free))
 		gauge(diskSizeDesc, float64(h.Size))
 	}
+	collectStoreSizes(gauge, h)
 	gauge(diskLowDesc, boolValue(h.Low))
 	gauge(clockDesc, h.ClockLead.Seconds())
 	for name, end := range h.Certificates {

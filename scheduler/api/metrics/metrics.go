@@ -145,6 +145,7 @@ func (m *Metrics) collect(out chan<- prometheus.Metric) {
 		m.collectFailing(gauge, sums)
 		collectDefying(gauge, sums)
 		collectTargets(gauge, v)
+		collectDataStore(gauge, v)
 		m.collectFeeds(ctx, gauge, v, now)
 		m.collectNodes(gauge, v)
 		collectQueue(gauge, v, now, wall)

@@ -50,6 +50,7 @@ func (s *Service) describeMember(ctx context.Context, m raftlog.Server, grpc str
 	out.State, out.Version, out.Term, out.LastIndex, out.AppliedIndex = d.State, d.Version, d.Term, d.LastIndex, d.Applied
 	out.ClockMs, out.ClockErrorMs = d.WallMs-int64(middle)+s.wall.lead().Milliseconds(), (took/2).Milliseconds()+1
 	out.CertificateUntilMs, out.DiskFree, out.DiskSize, out.HistoryComplete = d.CertificateUntilMs, d.DiskFree, d.DiskSize, d.HistoryComplete
+	out.DataStore = d.DataStore
 	out.BooksCopy, out.Commands, out.Backups = d.BooksCopy, max(d.Schema, 1), d.Backups
 	out.Keyless, out.StoreTrouble, out.Settings = d.Keyless, d.StoreTrouble, d.Settings
 	out.BooksCondition, out.StoreCondition = d.BooksCondition, d.StoreCondition

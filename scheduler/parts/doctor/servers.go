@@ -105,6 +105,7 @@ func (c Checkup) CheckServers(m *sluicev1.GetMembersResponse) {
 	if text, next := UnfinishedUpgrade(m); text != "" {
 		c.Advise("commands", next, "%s", text)
 	}
+	c.checkDataStore(Leader(m).GetDataStore())
 	c.checkSettings(m)
 	c.checkFeedFiles(m)
 	c.checkBackups(m, time.Now())

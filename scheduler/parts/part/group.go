@@ -38,11 +38,15 @@ type GroupServer struct {
 // Host is what a server knows of itself and its machine.
 type Host struct {
 	Free, Size   int64                // They are bytes of the data directory's disk. Size is 0 if unknown.
-	Low          bool                 // The disk is so full that the server accepts no commands.
+	Low          bool                 // The disk is so full that the server accepts no new jobs.
 	ClockLead    time.Duration        // The clock is ahead by this much, or behind if negative. It is 0 for a reliable clock.
 	Certificates map[string]time.Time // It maps each certificate's purpose to its expiry.
 	Backup       time.Time            // This server took its newest backup then. Zero means never.
 	BackupFails  bool                 // The last backup that was due failed.
 	Commands     int                  // This is the newest command version that the server reads.
 	Stopped      string               // It says why the server left the group, and is empty for a member.
+
+	StoreBytes, StoreRoom int64 // The store's folder holds so many bytes, and can take so many more.
+	StoreCounted          bool  // Both are known.
+	EtcdBytes, EtcdQuota  int64 // They are the size and the limit of the embedded etcd's database, or 0 without one.
 }

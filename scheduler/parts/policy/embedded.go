@@ -49,6 +49,17 @@ func (s *Service) member() (*etcd.Embedded, string) {
 	return m, ""
 }
 
+// MemberSize returns the bytes of the embedded member's database and its quota, or zeros without one.
+func (s *Service) MemberSize() (bytes, quota int64) {
+	if s.source.slot == nil {
+		return 0, 0
+	}
+	if m := s.source.slot.Member(); m != nil {
+		return m.Size()
+	}
+	return 0, 0
+}
+
 // awaitMember keeps reads and writes from a member that the cluster has left.
 func (s *Service) awaitMember(ctx context.Context) error {
 	deadline := time.Now().Add(memberWait)

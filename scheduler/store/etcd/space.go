@@ -16,6 +16,11 @@ func (e *Embedded) Alarm() string {
 	return ""
 }
 
+// Size returns the bytes of the database, and those at which it refuses writes.
+func (e *Embedded) Size() (bytes, quota int64) {
+	return e.etcd.Server.Backend().Size(), e.etcd.Server.Cfg.QuotaBackendBytes
+}
+
 // Reclaim shrinks a database that has passed half of its quota, and lifts NOSPACE once there is room.
 // One goroutine at a time may call it.
 func (e *Embedded) Reclaim(ctx context.Context) error {
