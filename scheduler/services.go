@@ -57,7 +57,9 @@ func (s *Server) listen() error {
 	interceptors := append([]grpc.UnaryServerInterceptor{s.env.Panics.Unary, s.cluster.StepAside}, api.Interceptors()...)
 	common := append(traced, grpc.ChainStreamInterceptor(s.env.Panics.Stream, s.cluster.StepAsideFromWatch))
 
-	services := grpc.NewServer(slices.Concat(listeners.ServerOptions(guard, append(slices.Clip(interceptors), s.cluster.NameServers)), common, []grpc.ServerOption{grpc.Creds(listeners.Admission(s.keys.Credential(), &guard.Held))})...)
+	scripts := listeners.NewScripts()
+	admission := grpc.Creds(listeners.Admission(s.keys.Credential(), &guard.Held, scripts))
+	services := grpc.NewServer(slices.Concat(listeners.ServerOptions(guard, append(slices.Clip(interceptors), s.cluster.NameServers)), common, []grpc.ServerOption{admission})...)
 	sluicev1.RegisterOperatorServer(services, s.operator)
 	sluicev1.RegisterClusterServer(services, s.admin)
 	sluicev1.RegisterCodeServer(services, s.code)
@@ -80,7 +82,7 @@ func (s *Server) listen() error {
 		Interceptors:  interceptors,
 		Server:        common,
 		Core:          s.core(),
-		Stopped:       func() string { return s.host().Stopped },
+		Stopped:       func() string { return s.cluster.Host().Stopped },
 		Dist:          web.Dist(),
 		Metrics:       s.metrics.Handler(),
 		DeviceMetrics: http.HandlerFunc(s.metrics.ServeDevices),
@@ -93,7 +95,8 @@ func (s *Server) listen() error {
 	s.undo = append(s.undo, handler.Close)
 
 	s.listeners, err = listeners.New(listeners.Config{GRPC: conf.GRPC, HTTP: conf.HTTP, HTTPCert: conf.HTTPCert, HTTPKey: conf.HTTPKey, Metrics: conf.Metrics, Advertise: conf.Advertise,
-		Credential: s.keys.Credential(), Services: services, Handler: s.env.Panics.Handler(handler), Scrapes: s.env.Panics.Handler(handler.Scrapes()), Logger: conf.Log})
+		Credential: s.keys.Credential(), Services: services, Scripts: scripts,
+		Handler: s.env.Panics.Handler(handler), Scrapes: s.env.Panics.Handler(handler.Scrapes()), Logger: conf.Log})
 	if err != nil {
 		return err
 	}

@@ -1,10 +1,14 @@
 package e2e
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 func TestDataSetsBelongToTheirTenant(t *testing.T) {
@@ -57,4 +61,25 @@ func TestDataSetsBelongToTheirTenant(t *testing.T) {
 		t.Errorf("got the list %q, want only the newest version", got)
 	}
 	me.must("", "data", "delete", "texts", "--yes")
+}
+
+func TestPythonSharesTheLoginAndTheVersions(t *testing.T) {
+	testenv.NeedPrograms(t, "python3")
+	t.Parallel()
+	h := newHome(t)
+	admin := lone(h).cli()
+	ann := admin
+	ann.dir = filepath.Dir(h.write("laptop/notes", ""))
+	unset := []string{"SLUICE_ADDR=", "SLUICE_CACERT=", "SLUICE_TOKEN=", "SLUICE_TOKEN_FILE="}
+	ann.env = slices.Concat(admin.env, unset, pythonPackage(t), []string{"XDG_CONFIG_HOME=" + h.path("ann")})
+	ann.must("", strings.Fields(admin.must("", "token", "person", "ann", "--role", "submitter", "--bind", "--invite"))[1:]...)
+	python := ann
+	python.program = "python3"
+	versions := strings.Fields(python.must("", examplesDir(t)+"/../test/e2e/testdata/awkward_folders.py"))
+	for _, got := range versions {
+		name, _, _ := strings.Cut(got, "@")
+		expect.Equal(t, "Python's version", got, ann.must("", "data", "upload", name, name, "-o", "name"))
+	}
+	earlier := []string{"names@53b591e063b5", "links@30bbb40a69b7"}
+	expect.Equal(t, "the versions that earlier clients give", []string{versions[0], versions[2]}, earlier)
 }

@@ -26,6 +26,7 @@ class Server(HTTPServer):
         self.queries: list[dict[str, list[str]]] = []
         self.paths: list[str] = []
         self.tokens: list[str] = []
+        self.checksums: list[bool] = []
         self.state_age = ""
 
     def client(self, retry_for: float = 600) -> sluice.Client:
@@ -40,6 +41,8 @@ class Handler(BaseHTTPRequestHandler):
         self.server.queries.append(parse_qs(urlsplit(self.path).query))
         self.server.paths.append(urlsplit(self.path).path)
         self.server.tokens.append(self.headers.get("Authorization", ""))
+        if self.command == "PUT":
+            self.server.checksums.append("Content-MD5" in self.headers)
         code, body = self.server.answers.pop(0)
         self.send_response(code)
         self.send_header("Location", "/moved")
@@ -48,7 +51,7 @@ class Handler(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body.encode())
 
-    do_POST = do_GET
+    do_POST = do_PUT = do_GET
 
 
 @pytest.fixture
@@ -171,3 +174,22 @@ def test_a_certificate_needs_its_authority(tmp_path: Path, monkeypatch: pytest.M
         monkeypatch.setenv("SLUICE_CACERT", str(certificate))
         assert sluice.Client(url).status("7").phase == "queued"
         server.shutdown()
+
+
+@pytest.mark.parametrize(
+    ("answer", "want"), [(refusal(429, "exhausted"), "no"), ((413, "<html>"), "a proxy")]
+)
+def test_an_upload_that_cannot_fit_ends_at_once(server: Server, answer: tuple[int, str], want: str) -> None:
+    server.answers = [answer]
+    with pytest.raises(sluice.Error, match=want):
+        server.client().upload_data("set", __file__)
+
+
+def test_a_refused_put_gets_a_checksum_and_then_tells_the_reason(server: Server) -> None:
+    opened = 200, json.dumps({"dir": "d", "upload": 1, "bucket": True, "stored": ""})
+    link = 200, json.dumps({"url": server.client().url, "signs_md5": True})
+    denied = 403, "<Error><Code>AccessDenied</Code><Message>cap exceeded</Message></Error>"
+    server.answers = [opened, link, (400, ""), link, denied]
+    with pytest.raises(sluice.Error, match="403 AccessDenied cap exceeded"):
+        server.client().upload_data("set", __file__)
+    assert server.checksums == [False, True]

@@ -97,11 +97,15 @@ type admission struct {
 	slots   chan struct{}
 	limiter *connLimiter
 	held    *identity.PendingBytes
+	scripts *Scripts
 }
 
 // Admission returns the TLS credentials of a server's gRPC, with limits on unauthenticated callers.
-func Admission(cred *identity.Credential, held *identity.PendingBytes) credentials.TransportCredentials {
-	return &admission{TransportCredentials: credentials.NewTLS(identity.ListenTLS(cred)), slots: make(chan struct{}, maxHandshakes), limiter: &connLimiter{}, held: held}
+func Admission(cred *identity.Credential, held *identity.PendingBytes, scripts *Scripts) credentials.TransportCredentials {
+	conf := identity.ListenTLS(cred)
+	conf.NextProtos = []string{"h2", restProtocol}
+	return &admission{TransportCredentials: credentials.NewTLS(conf), slots: make(chan struct{}, maxHandshakes), limiter: &connLimiter{},
+		held: held, scripts: scripts}
 }
 
 // ServerHandshake takes a slot only after the peer's first byte, so that silent connections cannot
@@ -117,18 +121,22 @@ func (a *admission) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthIn
 		return nil, nil, err
 	}
 	safe, info, err := a.TransportCredentials.ServerHandshake(&peekedConn{Conn: conn, first: first})
-	if t, ok := info.(credentials.TLSInfo); err != nil || (ok && len(t.State.PeerCertificates) > 0) {
+	t, _ := info.(credentials.TLSInfo)
+	if err != nil || len(t.State.PeerCertificates) > 0 {
 		return safe, info, err
 	}
 	in := a.limiter.admit(safe)
 	if in == nil {
 		return nil, nil, errors.Join(workload.Errorf(workload.Exhausted, "%s has too many connections without a certificate", conn.RemoteAddr()), safe.Close())
 	}
+	if t.State.NegotiatedProtocol == restProtocol {
+		return nil, nil, a.scripts.take(in)
+	}
 	return newInbox(in, a.held), info, nil
 }
 
 func (a *admission) Clone() credentials.TransportCredentials {
-	return &admission{TransportCredentials: a.TransportCredentials.Clone(), slots: a.slots, limiter: a.limiter, held: a.held}
+	return &admission{TransportCredentials: a.TransportCredentials.Clone(), slots: a.slots, limiter: a.limiter, held: a.held, scripts: a.scripts}
 }
 
 // peekedConn is a connection whose first byte has been read.

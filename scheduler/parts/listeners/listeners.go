@@ -28,6 +28,7 @@ type Config struct {
 
 	Credential *identity.Credential
 	Services   *grpc.Server
+	Scripts    *Scripts
 	Handler    http.Handler // Handler serves the HTTP address.
 	Scrapes    http.Handler // Scrapes serves the Metrics address.
 	Logger     *slog.Logger
@@ -100,7 +101,7 @@ func (s *Service) HTTPAddr() string { return s.httpListener.Addr().String() }
 
 // Run serves until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
-	loops := []part.Loop{s.serveGRPC, s.serveHTTP(s.page, s.conf.Handler)}
+	loops := []part.Loop{s.serveGRPC, s.serveHTTP(s.page, s.conf.Handler), s.serveHTTP(s.conf.Scripts, onlyCalls(s.conf.Handler))}
 	if s.scrapes != nil { // It uses the cluster's certificate, so that Prometheus needs no proxy.
 		loops = append(loops, s.serveHTTP(tls.NewListener(s.scrapes, identity.ListenTLS(s.conf.Credential)), s.conf.Scrapes))
 	}

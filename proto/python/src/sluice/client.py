@@ -21,10 +21,11 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from decimal import Decimal
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-from sluice import _pieces, _snapshot, files
+from sluice import _archive, _bucket, _login, _pieces, _snapshot, files
 from sluice._api import Error as Error
 from sluice._api import JobStatus as JobStatus
 from sluice._api import _job_path, _nodes, _server_error
@@ -69,6 +70,8 @@ class ServiceStatus:
 class Client:
     """Calls one cluster, and repeats a call for `retry_for` seconds while the servers are away or busy.
 
+    Without a URL and a token, it uses the servers and the login of the command line.
+
     `url` is the dashboard's address, by default $SLUICE_URL. The default token is $SLUICE_TOKEN, or
     the content of the file $SLUICE_TOKEN_FILE. Besides the system's authorities, the client trusts
     those in the file `cacert`, by default $SLUICE_CACERT.
@@ -82,16 +85,25 @@ class Client:
         retry_for: float = 120,
         cacert: str | os.PathLike[str] | None = None,
     ) -> None:
-        self.url = (url or os.environ.get("SLUICE_URL") or "http://127.0.0.1:7080").rstrip("/")
-        if not self.url.startswith(("http://", "https://")):
-            raise ValueError(f"the address {self.url!r} must begin with http:// or https://")
+        url = url or os.environ.get("SLUICE_URL")
         token = token or os.environ.get("SLUICE_TOKEN")
         if not token and os.environ.get("SLUICE_TOKEN_FILE"):
             token = Path(os.environ["SLUICE_TOKEN_FILE"]).read_text()
+        cacert = cacert or os.environ.get("SLUICE_CACERT")
+        self._login = _login.find() if not url and (not token or _login.names_remote_servers()) else None
+        if self._login:
+            url, token, cacert = self._login.urls[0], token or self._login.token, cacert or self._login.cacert
+        self.url = (url or "http://127.0.0.1:7080").rstrip("/")
+        if not self.url.startswith(("http://", "https://")):
+            raise ValueError(f"the address {self.url!r} must begin with http:// or https://")
         self._token = (token or "").strip()
         self._retry_for = retry_for
-        cacert = cacert or os.environ.get("SLUICE_CACERT")
-        self._tls = _trusting(cacert) if cacert and self.url.startswith("https://") else None
+        self._tls = self._bucket_tls = (
+            _trusting(cacert) if cacert and self.url.startswith("https://") else None
+        )
+        if self._login:  # As on the command line, the cluster's CA replaces those of the system.
+            self._tls = ssl.create_default_context(cafile=cacert or None)
+            self._tls.set_alpn_protocols([_login.PROTOCOL])
 
     def run(
         self,
@@ -239,19 +251,20 @@ class Client:
         tenant: str = "",
         progress: Callable[[int, int], None] | None = None,
     ) -> str:
-        """Stores a folder as a data set, as `sluice data upload` does, and returns NAME@VERSION.
+        """Stores a folder or a file as a data set, as `sluice data upload` does, and returns NAME@VERSION.
 
         It sends only what the store lacks. `progress` gets the bytes that are done, and their total.
         """
         try:
-            root = Path(folder).resolve(strict=True)
-            total = _pieces.size(root)
-            if not root.is_dir() or not total:
-                raise ValueError(f"{root} is no folder with data")
+            root = Path(folder)
+            total, followed = _archive.survey(root)
+            if followed:
+                print(f"sluice: following links out of the folder, such as {followed[0]!r}", file=sys.stderr)
             upload = self._post("data/open", name=name, tenant=tenant, bytes=total)
+            put = partial(self._put_piece, upload, _bucket.Bucket(self._bucket_tls, self._pause_or_raise))
             entries = _pieces.ENTRY.iter_unpack(base64.b64decode(upload["stored"]))
             stored = {digest: number for number, _, digest in entries}
-            if upload.get("count_first"):  # No older version must go for an upload that cannot fit.
+            if upload.get("count_first"):  # Nothing must be sent or deleted for an upload that cannot fit.
                 missing = _pieces.missing(root, stored)
                 self._post("data/open", name=name, tenant=tenant, bytes=total, missing_bytes=missing)
             manifest = bytearray()
@@ -259,7 +272,7 @@ class Client:
             for piece in _pieces.cut(root):
                 digest = hashlib.sha256(piece).digest()
                 if digest not in stored:
-                    self._put_piece(upload, digest.hex(), piece)
+                    put(digest.hex(), piece)
                     stored[digest] = int(upload["upload"])
                 manifest += _pieces.ENTRY.pack(stored[digest], len(piece), digest)
                 done += len(piece)
@@ -268,7 +281,7 @@ class Client:
         except (ValueError, OSError) as fault:
             raise Error("invalid", str(fault)) from fault
         listed = hashlib.sha256(manifest).hexdigest()
-        self._put_piece(upload, listed, bytes(manifest))
+        put(listed, bytes(manifest))
         version = self._post("data/finish", dir=upload["dir"], upload=upload["upload"], manifest=listed)
         pinned = f"{name}@{version['version']}"
         if replaced := version.get("replaces"):
@@ -283,21 +296,14 @@ class Client:
         """Deletes a set or a NAME@VERSION that no job or service needs. `force` passes over failed jobs."""
         self._post("data/delete", name=name, tenant=tenant, force=force, request_id=uuid.uuid4().hex)
 
-    def _put_piece(self, upload: Mapping[str, Any], digest: str, piece: bytes) -> None:
+    def _put_piece(
+        self, upload: Mapping[str, Any], bucket: _bucket.Bucket, digest: str, piece: bytes
+    ) -> None:
         place = {"dir": upload["dir"], "upload": upload["upload"], "digest": digest}
-        if not upload["bucket"]:
+        if upload["bucket"]:
+            bucket.put(piece, partial(self._post, "data/link", bytes=len(piece), **place))
+        else:
             self._call("data/piece", place, piece)
-            return
-        began = time.monotonic()
-        headers = {"Content-Type": "application/octet-stream"}
-        while True:
-            link = self._post("data/link", bytes=len(piece), **place)["url"]
-            request = urllib.request.Request(link, piece, headers, method="PUT")
-            try:
-                with urllib.request.urlopen(request, timeout=_UPLOAD_SECONDS, context=self._tls):
-                    return
-            except (OSError, http.client.HTTPException) as failure:
-                self._pause_or_raise(Error("unavailable", f"the bucket at {request.host}: {failure}"), began)
 
     def _post(self, path: str, **fields: object) -> dict[str, Any]:
         return self._call(path, {}, json.dumps(fields).encode())
@@ -358,6 +364,8 @@ class Client:
                 with self._open(path, query, body) as response:
                     return dict(json.load(response))
             except Error as error:
+                if path.startswith("data/") and error.kind == "exhausted" and not error.retry_after:
+                    raise  # A full store or share does not pass by itself.
                 self._pause_or_raise(error, began)
 
     def _pause_or_raise(self, error: Error, since: float) -> None:
@@ -387,15 +395,32 @@ class Client:
                     warnings.warn(f"{self.url} follows no leader, so its answers are old", stacklevel=1)
                 yield response
         except urllib.error.HTTPError as refusal:
+            if refusal.code == 503:
+                self._change_server()
             with refusal:
                 raise _http_error(refusal) from None
         except (OSError, http.client.HTTPException, json.JSONDecodeError) as failure:
-            cause = getattr(failure, "reason", None)
-            if isinstance(cause, ssl.SSLCertVerificationError):
-                text = f"the certificate of {self.url} is not trusted: {cause.verify_message}"
-                raise Error("denied", text, "SLUICE_CACERT names the file with its authority") from failure
-            text = f"{self.url} gives no whole answer: {failure}"
-            raise Error("unavailable", text, "check SLUICE_URL, the dashboard's address") from failure
+            error = self._explain(failure)
+            self._change_server()
+            raise error from failure
+
+    def _explain(self, failure: Exception) -> Error:
+        cause = getattr(failure, "reason", None)
+        if isinstance(cause, ssl.SSLCertVerificationError):
+            text = f"the certificate of {self.url} is not trusted: {cause.verify_message}"
+            return Error("denied", text, "SLUICE_CACERT names the file with its authority")
+        text = f"{self.url} gives no whole answer: {failure}"
+        if not self._login:
+            return Error(
+                "unavailable", text, "check SLUICE_URL, the dashboard's address, or run sluice login"
+            )
+        if isinstance(cause, ssl.SSLError) and cause.errno == ssl.SSL_ERROR_SSL and "EOF" not in str(cause):
+            return Error("denied", text, "a server of an earlier release needs SLUICE_URL and SLUICE_TOKEN")
+        return Error("unavailable", text, "check that sluice whoami reaches the cluster")
+
+    def _change_server(self) -> None:
+        if self._login and self.url in (urls := self._login.urls):
+            self.url = urls[(urls.index(self.url) + 1) % len(urls)]
 
 
 def _trusting(cacert: str | os.PathLike[str]) -> ssl.SSLContext:
@@ -418,5 +443,12 @@ def _http_error(refusal: urllib.error.HTTPError) -> Error:
         return _server_error(json.load(refusal)["error"], retry_after)
     except (OSError, http.client.HTTPException, ValueError, KeyError, TypeError):
         # A proxy has answered in the server's place.
+        if refusal.code == 413:
+            text = f"a proxy refuses the size of the request to {refusal.url.partition('?')[0]}"
+            return Error(
+                "invalid", text, "have an admin raise its limit, such as nginx's client_max_body_size"
+            )
         kind = _PROXY_KINDS.get(refusal.code, "internal")
+        if kind == "exhausted":
+            retry_after = retry_after or 1
         return Error(kind, f"{refusal.url} answers {refusal.code}", retry_after=retry_after)
