@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -80,9 +81,25 @@ func TestPageBehindAProxy(t *testing.T) {
 			for _, bad := range p.wrong() {
 				t.Errorf("the page reports: %.400s", bad)
 			}
+			uploadThrough(h, c, url)
 		})
 	}
 	if tried == 0 {
 		t.Skip("neither nginx nor caddy is installed")
 	}
+}
+
+// uploadThrough sends the largest piece of a data set, and a large code snapshot.
+func uploadThrough(h *home, c *cluster, url string) {
+	c.policy(h.pool())
+	c.agent("n1", "1xRTX 3080")
+	c.ready("n1", time.Minute)
+	python := c.cli()
+	python.program, python.dir = "python3", filepath.Dir(h.write("project/notes", ""))
+	python.env = slices.Concat(python.env, pythonPackage(h.t.(*testing.T)), []string{"SLUICE_URL=" + url})
+	python.must("", "-c", `
+import os, pathlib, sluice
+pathlib.Path("noise").write_bytes(os.urandom(9 << 20))
+sluice.Client().upload_data("noise", ".")
+sluice.Client().run(["true"])`)
 }
