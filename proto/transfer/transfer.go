@@ -59,11 +59,15 @@ func (s Store) retryUnless(ctx context.Context, hopeless func() bool, step func(
 
 // Read passes a tree's verified archive to use.
 func (s Store) Read(ctx context.Context, tree workload.Tree, use func(io.Reader) error) error {
-	get := func(ctx context.Context, id pieces.ID, to *bytes.Buffer) error {
+	return pieces.Read(ctx, s.Getter(tree), tree, use)
+}
+
+// Getter reads the pieces of a tree.
+func (s Store) Getter(tree workload.Tree) pieces.Get {
+	return func(ctx context.Context, id pieces.ID, to *bytes.Buffer) error {
 		req := &sluicev1.PieceRequest{Dir: tree.Dir, Bucket: tree.Bucket, Upload: id.Upload, Digest: id.Digest.String()}
 		return s.retry(ctx, func(ctx context.Context, c sluicev1.DataClient) error { return GetPiece(ctx, c, req, to) })
 	}
-	return pieces.Read(ctx, get, tree, use)
 }
 
 // Upload is an open upload.

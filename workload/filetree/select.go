@@ -18,7 +18,7 @@ const OwnPrefix = ".sluice-"
 func Select(w io.Writer, r io.Reader, origin, from, name string) error {
 	out, found := NewWriter(w, false), false
 	err := eachEntry(r, func(h *tar.Header, content io.Reader) error {
-		if !strings.HasPrefix(h.Name+"/", from+"/") || strings.HasPrefix(path.Base(h.Name), OwnPrefix) {
+		if !strings.HasPrefix(h.Name+"/", from+"/") || strings.Contains(strings.TrimPrefix(h.Name, from), "/"+OwnPrefix) {
 			return nil
 		}
 		found = true

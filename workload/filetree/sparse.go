@@ -21,36 +21,65 @@ func totalLength(extents []extent) (bytes int64) {
 	return bytes
 }
 
-// writeSparse fills a new file from an entry with a sizeRecord.
-func (u *Unpacker) writeSparse(f *os.File, h *tar.Header, content io.Reader, buffer []byte) error {
-	damaged := fmt.Errorf("%q has a damaged list of holes", h.Name)
+func damagedHoles(h *tar.Header) error { return fmt.Errorf("%q has a damaged list of holes", h.Name) }
+
+// FileSize returns the length of an entry's file, with its holes.
+func FileSize(h *tar.Header) (int64, error) {
+	if h.PAXRecords[sizeRecord] == "" {
+		return h.Size, nil
+	}
 	size, err := strconv.ParseInt(h.PAXRecords[sizeRecord], 10, 64)
 	if err != nil || size < 0 {
-		return damaged
+		return 0, damagedHoles(h)
+	}
+	return size, nil
+}
+
+// EachExtent visits the parts of an entry's file that are no holes, ascending. visit must read all of data.
+func EachExtent(h *tar.Header, content io.Reader, visit func(offset, length int64, data io.Reader) error) error {
+	if h.PAXRecords[sizeRecord] == "" {
+		return visit(0, h.Size, content)
+	}
+	size, err := FileSize(h)
+	if err != nil {
+		return err
 	}
 	for end := int64(0); ; {
 		var e extent
 		if err := binary.Read(content, binary.BigEndian, &e); err == io.EOF {
-			return f.Truncate(size)
+			return nil
 		} else if err != nil {
 			return err
 		}
 		if e.Offset < end || e.Length <= 0 || e.Length > size-e.Offset {
-			return damaged
+			return damagedHoles(h)
 		}
 		end = e.Offset + e.Length
-		const block = 4 << 10 // An extent of one byte takes a whole block.
-		if err := u.reserve(e.Offset%block + (block-end%block)%block); err != nil {
+		data := &io.LimitedReader{R: content, N: e.Length}
+		if err := visit(e.Offset, e.Length, data); err != nil {
 			return err
 		}
-		n, err := io.CopyBuffer(counter{io.NewOffsetWriter(f, e.Offset), u}, io.LimitReader(content, e.Length), buffer)
-		if err != nil {
-			return err
-		}
-		if n < e.Length {
-			return damaged
+		if data.N > 0 {
+			return damagedHoles(h)
 		}
 	}
+}
+
+// writeSparse fills a new file from an entry with a sizeRecord.
+func (u *Unpacker) writeSparse(f *os.File, h *tar.Header, content io.Reader, buffer []byte) error {
+	err := EachExtent(h, content, func(offset, length int64, data io.Reader) error {
+		const block = 4 << 10 // An extent of one byte takes a whole block.
+		if err := u.reserve(offset%block + (block-(offset+length)%block)%block); err != nil {
+			return err
+		}
+		_, err := io.CopyBuffer(counter{io.NewOffsetWriter(f, offset), u}, data, buffer)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	size, _ := FileSize(h) // EachExtent has checked it.
+	return f.Truncate(size)
 }
 
 // SameContent reports whether two files or links below a root can be read, and are equal. It reads no hole that both have.

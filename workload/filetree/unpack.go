@@ -48,8 +48,12 @@ type Unpacker struct {
 	// WindowsNames escapes the names that Windows forbids. Renamed is the first of the new names.
 	WindowsNames bool
 	Renamed      string
-	// ReadOnly lets every account read the files, and none write them. They get the time of their arrival.
+	// ReadOnly lets every account read the files, and none write them.
 	ReadOnly bool
+	// ArrivalTimes is for an archive without times. Its files get the time of their arrival.
+	ArrivalTimes bool
+	// WriteFile creates each file in the unpacker's place, unless it is nil. No link lies below root yet.
+	WriteFile func(root *os.Root, name string, h *tar.Header, content io.Reader) error
 	// Progress gets the bytes of the files so far. It may be nil.
 	Progress func(bytes int64)
 	// Bytes counts what has arrived, and Target is where it lies below Root.
@@ -199,7 +203,7 @@ func (u *Unpacker) add(root *os.Root, h *tar.Header, content io.Reader, buffer [
 	if err := cmp.Or(u.reserve(entryBytes), u.reserve(h.Size)); err != nil {
 		return err
 	}
-	if u.ReadOnly {
+	if u.ArrivalTimes {
 		h.ModTime = time.Time{}
 	}
 	name := path.Join(staged, h.Name)
@@ -222,6 +226,9 @@ func (u *Unpacker) writeFile(root *os.Root, name string, h *tar.Header, content 
 	if h.Typeflag != tar.TypeReg {
 		return fmt.Errorf("%q is neither a file, a folder nor a link", h.Name)
 	}
+	if u.WriteFile != nil {
+		return u.WriteFile(root, name, h, content)
+	}
 	f, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, h.FileInfo().Mode().Perm())
 	if err != nil {
 		return err
@@ -232,7 +239,7 @@ func (u *Unpacker) writeFile(root *os.Root, name string, h *tar.Header, content 
 		_, err = io.CopyBuffer(counter{f, u}, content, buffer)
 	}
 	if err == nil && u.ReadOnly {
-		err = f.Chmod(readOnlyMode(h))
+		err = f.Chmod(ReadOnlyMode(h))
 	}
 	if err == nil && u.durable {
 		err = f.Sync()
@@ -240,7 +247,8 @@ func (u *Unpacker) writeFile(root *os.Root, name string, h *tar.Header, content 
 	return errors.Join(err, f.Close(), root.Chtimes(name, h.ModTime, h.ModTime))
 }
 
-func readOnlyMode(h *tar.Header) fs.FileMode {
+// ReadOnlyMode returns the mode of a file under Unpacker.ReadOnly.
+func ReadOnlyMode(h *tar.Header) fs.FileMode {
 	if h.Mode&0o100 != 0 {
 		return 0o555
 	}
