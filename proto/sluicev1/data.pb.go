@@ -379,6 +379,270 @@ func (x *DeleteDataSetRequest) GetUnfinished() bool {
 	return false
 }
 
+type LocateDataSetRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`     // NAME for the newest version, or NAME@VERSION
+	Tenant        string                 `protobuf:"bytes,2,opt,name=tenant,proto3" json:"tenant,omitempty"` // default: the caller's only one
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LocateDataSetRequest) Reset() {
+	*x = LocateDataSetRequest{}
+	mi := &file_sluice_v1_data_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LocateDataSetRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LocateDataSetRequest) ProtoMessage() {}
+
+func (x *LocateDataSetRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_data_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LocateDataSetRequest.ProtoReflect.Descriptor instead.
+func (*LocateDataSetRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *LocateDataSetRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *LocateDataSetRequest) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+type DataSetLocation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Set           *DataSet               `protobuf:"bytes,1,opt,name=set,proto3" json:"set,omitempty"`
+	Dir           string                 `protobuf:"bytes,2,opt,name=dir,proto3" json:"dir,omitempty"`
+	Upload        uint64                 `protobuf:"varint,3,opt,name=upload,proto3" json:"upload,omitempty"` // upload and manifest name the piece that lists the others
+	Manifest      string                 `protobuf:"bytes,4,opt,name=manifest,proto3" json:"manifest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DataSetLocation) Reset() {
+	*x = DataSetLocation{}
+	mi := &file_sluice_v1_data_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DataSetLocation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DataSetLocation) ProtoMessage() {}
+
+func (x *DataSetLocation) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_data_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DataSetLocation.ProtoReflect.Descriptor instead.
+func (*DataSetLocation) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *DataSetLocation) GetSet() *DataSet {
+	if x != nil {
+		return x.Set
+	}
+	return nil
+}
+
+func (x *DataSetLocation) GetDir() string {
+	if x != nil {
+		return x.Dir
+	}
+	return ""
+}
+
+func (x *DataSetLocation) GetUpload() uint64 {
+	if x != nil {
+		return x.Upload
+	}
+	return 0
+}
+
+func (x *DataSetLocation) GetManifest() string {
+	if x != nil {
+		return x.Manifest
+	}
+	return ""
+}
+
+type SaveDataSetRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // of the data set, which belongs to the job's tenant
+	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`     // this and the next are as in ReadJobFilesRequest
+	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
+	Node          string                 `protobuf:"bytes,4,opt,name=node,proto3" json:"node,omitempty"`
+	Checkpoint    bool                   `protobuf:"varint,5,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SaveDataSetRequest) Reset() {
+	*x = SaveDataSetRequest{}
+	mi := &file_sluice_v1_data_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SaveDataSetRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SaveDataSetRequest) ProtoMessage() {}
+
+func (x *SaveDataSetRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_data_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SaveDataSetRequest.ProtoReflect.Descriptor instead.
+func (*SaveDataSetRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *SaveDataSetRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SaveDataSetRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *SaveDataSetRequest) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *SaveDataSetRequest) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *SaveDataSetRequest) GetCheckpoint() bool {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return false
+}
+
+type SaveDataSetResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	DoneBytes     int64                  `protobuf:"varint,1,opt,name=done_bytes,json=doneBytes,proto3" json:"done_bytes,omitempty"` // the server reads the files twice
+	TotalBytes    int64                  `protobuf:"varint,2,opt,name=total_bytes,json=totalBytes,proto3" json:"total_bytes,omitempty"`
+	Set           *DataSet               `protobuf:"bytes,3,opt,name=set,proto3" json:"set,omitempty"`             // only in the last message
+	Differing     []string               `protobuf:"bytes,4,rep,name=differing,proto3" json:"differing,omitempty"` // as in ReadJobFilesResponse
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SaveDataSetResponse) Reset() {
+	*x = SaveDataSetResponse{}
+	mi := &file_sluice_v1_data_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SaveDataSetResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SaveDataSetResponse) ProtoMessage() {}
+
+func (x *SaveDataSetResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_data_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SaveDataSetResponse.ProtoReflect.Descriptor instead.
+func (*SaveDataSetResponse) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *SaveDataSetResponse) GetDoneBytes() int64 {
+	if x != nil {
+		return x.DoneBytes
+	}
+	return 0
+}
+
+func (x *SaveDataSetResponse) GetTotalBytes() int64 {
+	if x != nil {
+		return x.TotalBytes
+	}
+	return 0
+}
+
+func (x *SaveDataSetResponse) GetSet() *DataSet {
+	if x != nil {
+		return x.Set
+	}
+	return nil
+}
+
+func (x *SaveDataSetResponse) GetDiffering() []string {
+	if x != nil {
+		return x.Differing
+	}
+	return nil
+}
+
 type OpenUploadRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                      // of the data set
@@ -393,7 +657,7 @@ type OpenUploadRequest struct {
 
 func (x *OpenUploadRequest) Reset() {
 	*x = OpenUploadRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[5]
+	mi := &file_sluice_v1_data_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -405,7 +669,7 @@ func (x *OpenUploadRequest) String() string {
 func (*OpenUploadRequest) ProtoMessage() {}
 
 func (x *OpenUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[5]
+	mi := &file_sluice_v1_data_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -418,7 +682,7 @@ func (x *OpenUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenUploadRequest.ProtoReflect.Descriptor instead.
 func (*OpenUploadRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{5}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *OpenUploadRequest) GetName() string {
@@ -478,7 +742,7 @@ type OpenUploadResponse struct {
 
 func (x *OpenUploadResponse) Reset() {
 	*x = OpenUploadResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[6]
+	mi := &file_sluice_v1_data_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -490,7 +754,7 @@ func (x *OpenUploadResponse) String() string {
 func (*OpenUploadResponse) ProtoMessage() {}
 
 func (x *OpenUploadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[6]
+	mi := &file_sluice_v1_data_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -503,7 +767,7 @@ func (x *OpenUploadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenUploadResponse.ProtoReflect.Descriptor instead.
 func (*OpenUploadResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{6}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *OpenUploadResponse) GetDir() string {
@@ -550,7 +814,7 @@ type CheckRoomRequest struct {
 
 func (x *CheckRoomRequest) Reset() {
 	*x = CheckRoomRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[7]
+	mi := &file_sluice_v1_data_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -562,7 +826,7 @@ func (x *CheckRoomRequest) String() string {
 func (*CheckRoomRequest) ProtoMessage() {}
 
 func (x *CheckRoomRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[7]
+	mi := &file_sluice_v1_data_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -575,7 +839,7 @@ func (x *CheckRoomRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckRoomRequest.ProtoReflect.Descriptor instead.
 func (*CheckRoomRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CheckRoomRequest) GetBytes() int64 {
@@ -594,7 +858,7 @@ type CheckRoomResponse struct {
 
 func (x *CheckRoomResponse) Reset() {
 	*x = CheckRoomResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[8]
+	mi := &file_sluice_v1_data_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -606,7 +870,7 @@ func (x *CheckRoomResponse) String() string {
 func (*CheckRoomResponse) ProtoMessage() {}
 
 func (x *CheckRoomResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[8]
+	mi := &file_sluice_v1_data_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -619,7 +883,7 @@ func (x *CheckRoomResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckRoomResponse.ProtoReflect.Descriptor instead.
 func (*CheckRoomResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CheckRoomResponse) GetRoomBytes() int64 {
@@ -643,7 +907,7 @@ type PieceRequest struct {
 
 func (x *PieceRequest) Reset() {
 	*x = PieceRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[9]
+	mi := &file_sluice_v1_data_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +919,7 @@ func (x *PieceRequest) String() string {
 func (*PieceRequest) ProtoMessage() {}
 
 func (x *PieceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[9]
+	mi := &file_sluice_v1_data_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +932,7 @@ func (x *PieceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PieceRequest.ProtoReflect.Descriptor instead.
 func (*PieceRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PieceRequest) GetDir() string {
@@ -723,7 +987,7 @@ type PieceLink struct {
 
 func (x *PieceLink) Reset() {
 	*x = PieceLink{}
-	mi := &file_sluice_v1_data_proto_msgTypes[10]
+	mi := &file_sluice_v1_data_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -735,7 +999,7 @@ func (x *PieceLink) String() string {
 func (*PieceLink) ProtoMessage() {}
 
 func (x *PieceLink) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[10]
+	mi := &file_sluice_v1_data_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -748,7 +1012,7 @@ func (x *PieceLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PieceLink.ProtoReflect.Descriptor instead.
 func (*PieceLink) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PieceLink) GetUrl() string {
@@ -776,7 +1040,7 @@ type PieceChunk struct {
 
 func (x *PieceChunk) Reset() {
 	*x = PieceChunk{}
-	mi := &file_sluice_v1_data_proto_msgTypes[11]
+	mi := &file_sluice_v1_data_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -788,7 +1052,7 @@ func (x *PieceChunk) String() string {
 func (*PieceChunk) ProtoMessage() {}
 
 func (x *PieceChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[11]
+	mi := &file_sluice_v1_data_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -801,7 +1065,7 @@ func (x *PieceChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PieceChunk.ProtoReflect.Descriptor instead.
 func (*PieceChunk) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PieceChunk) GetPiece() *PieceRequest {
@@ -833,7 +1097,7 @@ type PutPieceResponse struct {
 
 func (x *PutPieceResponse) Reset() {
 	*x = PutPieceResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[12]
+	mi := &file_sluice_v1_data_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -845,7 +1109,7 @@ func (x *PutPieceResponse) String() string {
 func (*PutPieceResponse) ProtoMessage() {}
 
 func (x *PutPieceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[12]
+	mi := &file_sluice_v1_data_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -858,7 +1122,7 @@ func (x *PutPieceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutPieceResponse.ProtoReflect.Descriptor instead.
 func (*PutPieceResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{16}
 }
 
 type FinishUploadRequest struct {
@@ -874,7 +1138,7 @@ type FinishUploadRequest struct {
 
 func (x *FinishUploadRequest) Reset() {
 	*x = FinishUploadRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[13]
+	mi := &file_sluice_v1_data_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -886,7 +1150,7 @@ func (x *FinishUploadRequest) String() string {
 func (*FinishUploadRequest) ProtoMessage() {}
 
 func (x *FinishUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[13]
+	mi := &file_sluice_v1_data_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -899,7 +1163,7 @@ func (x *FinishUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUploadRequest.ProtoReflect.Descriptor instead.
 func (*FinishUploadRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FinishUploadRequest) GetDir() string {
@@ -947,7 +1211,7 @@ type ReportCacheRequest struct {
 
 func (x *ReportCacheRequest) Reset() {
 	*x = ReportCacheRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[14]
+	mi := &file_sluice_v1_data_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -959,7 +1223,7 @@ func (x *ReportCacheRequest) String() string {
 func (*ReportCacheRequest) ProtoMessage() {}
 
 func (x *ReportCacheRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[14]
+	mi := &file_sluice_v1_data_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -972,7 +1236,7 @@ func (x *ReportCacheRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCacheRequest.ProtoReflect.Descriptor instead.
 func (*ReportCacheRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReportCacheRequest) GetCached() []string {
@@ -1001,7 +1265,7 @@ type TransferFault struct {
 
 func (x *TransferFault) Reset() {
 	*x = TransferFault{}
-	mi := &file_sluice_v1_data_proto_msgTypes[15]
+	mi := &file_sluice_v1_data_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1013,7 +1277,7 @@ func (x *TransferFault) String() string {
 func (*TransferFault) ProtoMessage() {}
 
 func (x *TransferFault) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[15]
+	mi := &file_sluice_v1_data_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1026,7 +1290,7 @@ func (x *TransferFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferFault.ProtoReflect.Descriptor instead.
 func (*TransferFault) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TransferFault) GetDir() string {
@@ -1065,7 +1329,7 @@ type ReportCacheResponse struct {
 
 func (x *ReportCacheResponse) Reset() {
 	*x = ReportCacheResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[16]
+	mi := &file_sluice_v1_data_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1077,7 +1341,7 @@ func (x *ReportCacheResponse) String() string {
 func (*ReportCacheResponse) ProtoMessage() {}
 
 func (x *ReportCacheResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[16]
+	mi := &file_sluice_v1_data_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1090,7 +1354,7 @@ func (x *ReportCacheResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCacheResponse.ProtoReflect.Descriptor instead.
 func (*ReportCacheResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{20}
 }
 
 // A whole copy of a job's files in the store.
@@ -1107,7 +1371,7 @@ type SafeCopy struct {
 
 func (x *SafeCopy) Reset() {
 	*x = SafeCopy{}
-	mi := &file_sluice_v1_data_proto_msgTypes[17]
+	mi := &file_sluice_v1_data_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1119,7 +1383,7 @@ func (x *SafeCopy) String() string {
 func (*SafeCopy) ProtoMessage() {}
 
 func (x *SafeCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[17]
+	mi := &file_sluice_v1_data_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1132,7 +1396,7 @@ func (x *SafeCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SafeCopy.ProtoReflect.Descriptor instead.
 func (*SafeCopy) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SafeCopy) GetKind() string {
@@ -1207,7 +1471,30 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"request_id\x18\x04 \x01(\tR\trequestId\x12\x1e\n" +
 	"\n" +
 	"unfinished\x18\x05 \x01(\bR\n" +
-	"unfinished\"\xa4\x01\n" +
+	"unfinished\"B\n" +
+	"\x14LocateDataSetRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06tenant\x18\x02 \x01(\tR\x06tenant\"}\n" +
+	"\x0fDataSetLocation\x12$\n" +
+	"\x03set\x18\x01 \x01(\v2\x12.sluice.v1.DataSetR\x03set\x12\x10\n" +
+	"\x03dir\x18\x02 \x01(\tR\x03dir\x12\x16\n" +
+	"\x06upload\x18\x03 \x01(\x04R\x06upload\x12\x1a\n" +
+	"\bmanifest\x18\x04 \x01(\tR\bmanifest\"\x80\x01\n" +
+	"\x12SaveDataSetRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
+	"\x04path\x18\x03 \x01(\tR\x04path\x12\x12\n" +
+	"\x04node\x18\x04 \x01(\tR\x04node\x12\x1e\n" +
+	"\n" +
+	"checkpoint\x18\x05 \x01(\bR\n" +
+	"checkpoint\"\x99\x01\n" +
+	"\x13SaveDataSetResponse\x12\x1d\n" +
+	"\n" +
+	"done_bytes\x18\x01 \x01(\x03R\tdoneBytes\x12\x1f\n" +
+	"\vtotal_bytes\x18\x02 \x01(\x03R\n" +
+	"totalBytes\x12$\n" +
+	"\x03set\x18\x03 \x01(\v2\x12.sluice.v1.DataSetR\x03set\x12\x1c\n" +
+	"\tdiffering\x18\x04 \x03(\tR\tdiffering\"\xa4\x01\n" +
 	"\x11OpenUploadRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x14\n" +
@@ -1263,10 +1550,11 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"\aattempt\x18\x02 \x01(\x05R\aattempt\x12\x12\n" +
 	"\x04step\x18\x03 \x01(\x03R\x04step\x12\x14\n" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x1b\n" +
-	"\tcopied_ms\x18\x05 \x01(\x03R\bcopiedMs2\xbc\x05\n" +
+	"\tcopied_ms\x18\x05 \x01(\x03R\bcopiedMs2\x8a\x06\n" +
 	"\x04Data\x12O\n" +
 	"\fListDataSets\x12\x1e.sluice.v1.ListDataSetsRequest\x1a\x1f.sluice.v1.ListDataSetsResponse\x12D\n" +
-	"\rDeleteDataSet\x12\x1f.sluice.v1.DeleteDataSetRequest\x1a\x12.sluice.v1.DataSet\x12I\n" +
+	"\rDeleteDataSet\x12\x1f.sluice.v1.DeleteDataSetRequest\x1a\x12.sluice.v1.DataSet\x12L\n" +
+	"\rLocateDataSet\x12\x1f.sluice.v1.LocateDataSetRequest\x1a\x1a.sluice.v1.DataSetLocation\x12I\n" +
 	"\n" +
 	"OpenUpload\x12\x1c.sluice.v1.OpenUploadRequest\x1a\x1d.sluice.v1.OpenUploadResponse\x12:\n" +
 	"\tLinkPiece\x12\x17.sluice.v1.PieceRequest\x1a\x14.sluice.v1.PieceLink\x12B\n" +
@@ -1290,57 +1578,65 @@ func file_sluice_v1_data_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_data_proto_rawDescData
 }
 
-var file_sluice_v1_data_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_sluice_v1_data_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_sluice_v1_data_proto_goTypes = []any{
 	(*DataSet)(nil),              // 0: sluice.v1.DataSet
 	(*ListDataSetsRequest)(nil),  // 1: sluice.v1.ListDataSetsRequest
 	(*ListDataSetsResponse)(nil), // 2: sluice.v1.ListDataSetsResponse
 	(*DataShare)(nil),            // 3: sluice.v1.DataShare
 	(*DeleteDataSetRequest)(nil), // 4: sluice.v1.DeleteDataSetRequest
-	(*OpenUploadRequest)(nil),    // 5: sluice.v1.OpenUploadRequest
-	(*OpenUploadResponse)(nil),   // 6: sluice.v1.OpenUploadResponse
-	(*CheckRoomRequest)(nil),     // 7: sluice.v1.CheckRoomRequest
-	(*CheckRoomResponse)(nil),    // 8: sluice.v1.CheckRoomResponse
-	(*PieceRequest)(nil),         // 9: sluice.v1.PieceRequest
-	(*PieceLink)(nil),            // 10: sluice.v1.PieceLink
-	(*PieceChunk)(nil),           // 11: sluice.v1.PieceChunk
-	(*PutPieceResponse)(nil),     // 12: sluice.v1.PutPieceResponse
-	(*FinishUploadRequest)(nil),  // 13: sluice.v1.FinishUploadRequest
-	(*ReportCacheRequest)(nil),   // 14: sluice.v1.ReportCacheRequest
-	(*TransferFault)(nil),        // 15: sluice.v1.TransferFault
-	(*ReportCacheResponse)(nil),  // 16: sluice.v1.ReportCacheResponse
-	(*SafeCopy)(nil),             // 17: sluice.v1.SafeCopy
+	(*LocateDataSetRequest)(nil), // 5: sluice.v1.LocateDataSetRequest
+	(*DataSetLocation)(nil),      // 6: sluice.v1.DataSetLocation
+	(*SaveDataSetRequest)(nil),   // 7: sluice.v1.SaveDataSetRequest
+	(*SaveDataSetResponse)(nil),  // 8: sluice.v1.SaveDataSetResponse
+	(*OpenUploadRequest)(nil),    // 9: sluice.v1.OpenUploadRequest
+	(*OpenUploadResponse)(nil),   // 10: sluice.v1.OpenUploadResponse
+	(*CheckRoomRequest)(nil),     // 11: sluice.v1.CheckRoomRequest
+	(*CheckRoomResponse)(nil),    // 12: sluice.v1.CheckRoomResponse
+	(*PieceRequest)(nil),         // 13: sluice.v1.PieceRequest
+	(*PieceLink)(nil),            // 14: sluice.v1.PieceLink
+	(*PieceChunk)(nil),           // 15: sluice.v1.PieceChunk
+	(*PutPieceResponse)(nil),     // 16: sluice.v1.PutPieceResponse
+	(*FinishUploadRequest)(nil),  // 17: sluice.v1.FinishUploadRequest
+	(*ReportCacheRequest)(nil),   // 18: sluice.v1.ReportCacheRequest
+	(*TransferFault)(nil),        // 19: sluice.v1.TransferFault
+	(*ReportCacheResponse)(nil),  // 20: sluice.v1.ReportCacheResponse
+	(*SafeCopy)(nil),             // 21: sluice.v1.SafeCopy
 }
 var file_sluice_v1_data_proto_depIdxs = []int32{
 	0,  // 0: sluice.v1.ListDataSetsResponse.sets:type_name -> sluice.v1.DataSet
 	3,  // 1: sluice.v1.ListDataSetsResponse.shares:type_name -> sluice.v1.DataShare
-	9,  // 2: sluice.v1.PieceChunk.piece:type_name -> sluice.v1.PieceRequest
-	15, // 3: sluice.v1.ReportCacheRequest.faults:type_name -> sluice.v1.TransferFault
-	1,  // 4: sluice.v1.Data.ListDataSets:input_type -> sluice.v1.ListDataSetsRequest
-	4,  // 5: sluice.v1.Data.DeleteDataSet:input_type -> sluice.v1.DeleteDataSetRequest
-	5,  // 6: sluice.v1.Data.OpenUpload:input_type -> sluice.v1.OpenUploadRequest
-	9,  // 7: sluice.v1.Data.LinkPiece:input_type -> sluice.v1.PieceRequest
-	13, // 8: sluice.v1.Data.FinishUpload:input_type -> sluice.v1.FinishUploadRequest
-	11, // 9: sluice.v1.Data.PutPiece:input_type -> sluice.v1.PieceChunk
-	9,  // 10: sluice.v1.Data.GetPiece:input_type -> sluice.v1.PieceRequest
-	9,  // 11: sluice.v1.Data.ListPieces:input_type -> sluice.v1.PieceRequest
-	7,  // 12: sluice.v1.Data.CheckRoom:input_type -> sluice.v1.CheckRoomRequest
-	14, // 13: sluice.v1.Data.ReportCache:input_type -> sluice.v1.ReportCacheRequest
-	2,  // 14: sluice.v1.Data.ListDataSets:output_type -> sluice.v1.ListDataSetsResponse
-	0,  // 15: sluice.v1.Data.DeleteDataSet:output_type -> sluice.v1.DataSet
-	6,  // 16: sluice.v1.Data.OpenUpload:output_type -> sluice.v1.OpenUploadResponse
-	10, // 17: sluice.v1.Data.LinkPiece:output_type -> sluice.v1.PieceLink
-	0,  // 18: sluice.v1.Data.FinishUpload:output_type -> sluice.v1.DataSet
-	12, // 19: sluice.v1.Data.PutPiece:output_type -> sluice.v1.PutPieceResponse
-	11, // 20: sluice.v1.Data.GetPiece:output_type -> sluice.v1.PieceChunk
-	11, // 21: sluice.v1.Data.ListPieces:output_type -> sluice.v1.PieceChunk
-	8,  // 22: sluice.v1.Data.CheckRoom:output_type -> sluice.v1.CheckRoomResponse
-	16, // 23: sluice.v1.Data.ReportCache:output_type -> sluice.v1.ReportCacheResponse
-	14, // [14:24] is the sub-list for method output_type
-	4,  // [4:14] is the sub-list for method input_type
-	4,  // [4:4] is the sub-list for extension type_name
-	4,  // [4:4] is the sub-list for extension extendee
-	0,  // [0:4] is the sub-list for field type_name
+	0,  // 2: sluice.v1.DataSetLocation.set:type_name -> sluice.v1.DataSet
+	0,  // 3: sluice.v1.SaveDataSetResponse.set:type_name -> sluice.v1.DataSet
+	13, // 4: sluice.v1.PieceChunk.piece:type_name -> sluice.v1.PieceRequest
+	19, // 5: sluice.v1.ReportCacheRequest.faults:type_name -> sluice.v1.TransferFault
+	1,  // 6: sluice.v1.Data.ListDataSets:input_type -> sluice.v1.ListDataSetsRequest
+	4,  // 7: sluice.v1.Data.DeleteDataSet:input_type -> sluice.v1.DeleteDataSetRequest
+	5,  // 8: sluice.v1.Data.LocateDataSet:input_type -> sluice.v1.LocateDataSetRequest
+	9,  // 9: sluice.v1.Data.OpenUpload:input_type -> sluice.v1.OpenUploadRequest
+	13, // 10: sluice.v1.Data.LinkPiece:input_type -> sluice.v1.PieceRequest
+	17, // 11: sluice.v1.Data.FinishUpload:input_type -> sluice.v1.FinishUploadRequest
+	15, // 12: sluice.v1.Data.PutPiece:input_type -> sluice.v1.PieceChunk
+	13, // 13: sluice.v1.Data.GetPiece:input_type -> sluice.v1.PieceRequest
+	13, // 14: sluice.v1.Data.ListPieces:input_type -> sluice.v1.PieceRequest
+	11, // 15: sluice.v1.Data.CheckRoom:input_type -> sluice.v1.CheckRoomRequest
+	18, // 16: sluice.v1.Data.ReportCache:input_type -> sluice.v1.ReportCacheRequest
+	2,  // 17: sluice.v1.Data.ListDataSets:output_type -> sluice.v1.ListDataSetsResponse
+	0,  // 18: sluice.v1.Data.DeleteDataSet:output_type -> sluice.v1.DataSet
+	6,  // 19: sluice.v1.Data.LocateDataSet:output_type -> sluice.v1.DataSetLocation
+	10, // 20: sluice.v1.Data.OpenUpload:output_type -> sluice.v1.OpenUploadResponse
+	14, // 21: sluice.v1.Data.LinkPiece:output_type -> sluice.v1.PieceLink
+	0,  // 22: sluice.v1.Data.FinishUpload:output_type -> sluice.v1.DataSet
+	16, // 23: sluice.v1.Data.PutPiece:output_type -> sluice.v1.PutPieceResponse
+	15, // 24: sluice.v1.Data.GetPiece:output_type -> sluice.v1.PieceChunk
+	15, // 25: sluice.v1.Data.ListPieces:output_type -> sluice.v1.PieceChunk
+	12, // 26: sluice.v1.Data.CheckRoom:output_type -> sluice.v1.CheckRoomResponse
+	20, // 27: sluice.v1.Data.ReportCache:output_type -> sluice.v1.ReportCacheResponse
+	17, // [17:28] is the sub-list for method output_type
+	6,  // [6:17] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_data_proto_init() }
@@ -1354,7 +1650,7 @@ func file_sluice_v1_data_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_data_proto_rawDesc), len(file_sluice_v1_data_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

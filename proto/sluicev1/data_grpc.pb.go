@@ -21,6 +21,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	Data_ListDataSets_FullMethodName  = "/sluice.v1.Data/ListDataSets"
 	Data_DeleteDataSet_FullMethodName = "/sluice.v1.Data/DeleteDataSet"
+	Data_LocateDataSet_FullMethodName = "/sluice.v1.Data/LocateDataSet"
 	Data_OpenUpload_FullMethodName    = "/sluice.v1.Data/OpenUpload"
 	Data_LinkPiece_FullMethodName     = "/sluice.v1.Data/LinkPiece"
 	Data_FinishUpload_FullMethodName  = "/sluice.v1.Data/FinishUpload"
@@ -42,6 +43,8 @@ type DataClient interface {
 	// DeleteDataSet deletes all versions of a data set that no job or service needs.
 	// With NAME@VERSION as the name, it deletes only that version.
 	DeleteDataSet(ctx context.Context, in *DeleteDataSetRequest, opts ...grpc.CallOption) (*DataSet, error)
+	// LocateDataSet says where GetPiece finds a version of a data set. It has no REST form.
+	LocateDataSet(ctx context.Context, in *LocateDataSetRequest, opts ...grpc.CallOption) (*DataSetLocation, error)
 	// OpenUpload begins or continues an upload, and lists the pieces that it need not send.
 	OpenUpload(ctx context.Context, in *OpenUploadRequest, opts ...grpc.CallOption) (*OpenUploadResponse, error)
 	// LinkPiece returns a short-lived address in the bucket, to which the caller puts one piece.
@@ -50,7 +53,7 @@ type DataClient interface {
 	FinishUpload(ctx context.Context, in *FinishUploadRequest, opts ...grpc.CallOption) (*DataSet, error)
 	// PutPiece stores a piece on a majority of the servers.
 	PutPiece(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[PieceChunk, PutPieceResponse], error)
-	// GetPiece sends a piece, or its address in the bucket, to a node that needs it or to a server.
+	// GetPiece sends a piece, or its address in the bucket, to a node that needs it, a reader of its set, or a server.
 	GetPiece(ctx context.Context, in *PieceRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PieceChunk], error)
 	// ListPieces tells another server which pieces of a directory this one has.
 	ListPieces(ctx context.Context, in *PieceRequest, opts ...grpc.CallOption) (*PieceChunk, error)
@@ -82,6 +85,16 @@ func (c *dataClient) DeleteDataSet(ctx context.Context, in *DeleteDataSetRequest
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DataSet)
 	err := c.cc.Invoke(ctx, Data_DeleteDataSet_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *dataClient) LocateDataSet(ctx context.Context, in *LocateDataSetRequest, opts ...grpc.CallOption) (*DataSetLocation, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DataSetLocation)
+	err := c.cc.Invoke(ctx, Data_LocateDataSet_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -191,6 +204,8 @@ type DataServer interface {
 	// DeleteDataSet deletes all versions of a data set that no job or service needs.
 	// With NAME@VERSION as the name, it deletes only that version.
 	DeleteDataSet(context.Context, *DeleteDataSetRequest) (*DataSet, error)
+	// LocateDataSet says where GetPiece finds a version of a data set. It has no REST form.
+	LocateDataSet(context.Context, *LocateDataSetRequest) (*DataSetLocation, error)
 	// OpenUpload begins or continues an upload, and lists the pieces that it need not send.
 	OpenUpload(context.Context, *OpenUploadRequest) (*OpenUploadResponse, error)
 	// LinkPiece returns a short-lived address in the bucket, to which the caller puts one piece.
@@ -199,7 +214,7 @@ type DataServer interface {
 	FinishUpload(context.Context, *FinishUploadRequest) (*DataSet, error)
 	// PutPiece stores a piece on a majority of the servers.
 	PutPiece(grpc.ClientStreamingServer[PieceChunk, PutPieceResponse]) error
-	// GetPiece sends a piece, or its address in the bucket, to a node that needs it or to a server.
+	// GetPiece sends a piece, or its address in the bucket, to a node that needs it, a reader of its set, or a server.
 	GetPiece(*PieceRequest, grpc.ServerStreamingServer[PieceChunk]) error
 	// ListPieces tells another server which pieces of a directory this one has.
 	ListPieces(context.Context, *PieceRequest) (*PieceChunk, error)
@@ -222,6 +237,9 @@ func (UnimplementedDataServer) ListDataSets(context.Context, *ListDataSetsReques
 }
 func (UnimplementedDataServer) DeleteDataSet(context.Context, *DeleteDataSetRequest) (*DataSet, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteDataSet not implemented")
+}
+func (UnimplementedDataServer) LocateDataSet(context.Context, *LocateDataSetRequest) (*DataSetLocation, error) {
+	return nil, status.Error(codes.Unimplemented, "method LocateDataSet not implemented")
 }
 func (UnimplementedDataServer) OpenUpload(context.Context, *OpenUploadRequest) (*OpenUploadResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method OpenUpload not implemented")
@@ -300,6 +318,24 @@ func _Data_DeleteDataSet_Handler(srv interface{}, ctx context.Context, dec func(
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(DataServer).DeleteDataSet(ctx, req.(*DeleteDataSetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Data_LocateDataSet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(LocateDataSetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(DataServer).LocateDataSet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Data_LocateDataSet_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(DataServer).LocateDataSet(ctx, req.(*LocateDataSetRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -444,6 +480,10 @@ var Data_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DeleteDataSet",
 			Handler:    _Data_DeleteDataSet_Handler,
+		},
+		{
+			MethodName: "LocateDataSet",
+			Handler:    _Data_LocateDataSet_Handler,
 		},
 		{
 			MethodName: "OpenUpload",

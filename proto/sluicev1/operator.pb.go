@@ -13406,7 +13406,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rDocumentEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04what\x18\x03 \x01(\tR\x04what2\xc50\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what2\x951\n" +
 	"\bOperator\x12;\n" +
 	"\tGetStatus\x12\x1b.sluice.v1.GetStatusRequest\x1a\x11.sluice.v1.Status\x12F\n" +
 	"\tListNodes\x12\x1b.sluice.v1.ListNodesRequest\x1a\x1c.sluice.v1.ListNodesResponse\x12C\n" +
@@ -13427,7 +13427,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\tSignalJob\x12\x1b.sluice.v1.SignalJobRequest\x1a\x1c.sluice.v1.SignalJobResponse\x12C\n" +
 	"\fListJobFiles\x12\x1e.sluice.v1.ListJobFilesRequest\x1a\x13.sluice.v1.FileList\x12G\n" +
 	"\x0eDeleteJobFiles\x12 .sluice.v1.DeleteJobFilesRequest\x1a\x13.sluice.v1.FileList\x12O\n" +
-	"\fGetDiskUsage\x12\x1e.sluice.v1.GetDiskUsageRequest\x1a\x1f.sluice.v1.GetDiskUsageResponse\x126\n" +
+	"\fGetDiskUsage\x12\x1e.sluice.v1.GetDiskUsageRequest\x1a\x1f.sluice.v1.GetDiskUsageResponse\x12N\n" +
+	"\vSaveDataSet\x12\x1d.sluice.v1.SaveDataSetRequest\x1a\x1e.sluice.v1.SaveDataSetResponse0\x01\x126\n" +
 	"\aExecJob\x12\x10.sluice.v1.Visit\x1a\x15.sluice.v1.VisitReply(\x010\x01\x12Q\n" +
 	"\fReadJobFiles\x12\x1e.sluice.v1.ReadJobFilesRequest\x1a\x1f.sluice.v1.ReadJobFilesResponse0\x01\x12<\n" +
 	"\rWriteJobFiles\x12\x10.sluice.v1.Visit\x1a\x15.sluice.v1.VisitReply(\x010\x01\x12O\n" +
@@ -13677,104 +13678,106 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	(*ListJobFilesRequest)(nil),      // 149: sluice.v1.ListJobFilesRequest
 	(*DeleteJobFilesRequest)(nil),    // 150: sluice.v1.DeleteJobFilesRequest
 	(*GetDiskUsageRequest)(nil),      // 151: sluice.v1.GetDiskUsageRequest
-	(*Visit)(nil),                    // 152: sluice.v1.Visit
-	(*ReadJobFilesRequest)(nil),      // 153: sluice.v1.ReadJobFilesRequest
-	(*ApplyServiceRequest)(nil),      // 154: sluice.v1.ApplyServiceRequest
-	(*ScaleServiceRequest)(nil),      // 155: sluice.v1.ScaleServiceRequest
-	(*ListServicesRequest)(nil),      // 156: sluice.v1.ListServicesRequest
-	(*GetServiceRequest)(nil),        // 157: sluice.v1.GetServiceRequest
-	(*DeleteServiceRequest)(nil),     // 158: sluice.v1.DeleteServiceRequest
-	(*ListEndpointsRequest)(nil),     // 159: sluice.v1.ListEndpointsRequest
-	(*GetObligationsRequest)(nil),    // 160: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),   // 161: sluice.v1.ComparePoliciesRequest
-	(*GetAnswerProgressRequest)(nil), // 162: sluice.v1.GetAnswerProgressRequest
-	(*GetPlanAheadRequest)(nil),      // 163: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),          // 164: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),         // 165: sluice.v1.PriceRentRequest
-	(*GetTrendRequest)(nil),          // 166: sluice.v1.GetTrendRequest
-	(*PastRequest)(nil),              // 167: sluice.v1.PastRequest
-	(*GetBooksRequest)(nil),          // 168: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),        // 169: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),        // 170: sluice.v1.CloseMonthRequest
-	(*ImportPaymentsRequest)(nil),    // 171: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),      // 172: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),       // 173: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),        // 174: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),           // 175: sluice.v1.RepriceRequest
-	(*GetBridgeRequest)(nil),         // 176: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),    // 177: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),       // 178: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),        // 179: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),       // 180: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),         // 181: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),       // 182: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),      // 183: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),     // 184: sluice.v1.RotateSecretsRequest
-	(*RemoveTenantRequest)(nil),      // 185: sluice.v1.RemoveTenantRequest
-	(*ListIncidentsRequest)(nil),     // 186: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),      // 187: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),      // 188: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),         // 189: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),      // 190: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),       // 191: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),         // 192: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),          // 193: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),       // 194: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),        // 195: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),       // 196: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),          // 197: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),         // 198: sluice.v1.GetCallerRequest
-	(*ListLegacyRequest)(nil),        // 199: sluice.v1.ListLegacyRequest
-	(*TendDevicesResponse)(nil),      // 200: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),        // 201: sluice.v1.SignalJobResponse
-	(*FileList)(nil),                 // 202: sluice.v1.FileList
-	(*GetDiskUsageResponse)(nil),     // 203: sluice.v1.GetDiskUsageResponse
-	(*VisitReply)(nil),               // 204: sluice.v1.VisitReply
-	(*ReadJobFilesResponse)(nil),     // 205: sluice.v1.ReadJobFilesResponse
-	(*ApplyServiceResponse)(nil),     // 206: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),     // 207: sluice.v1.ListServicesResponse
-	(*Service)(nil),                  // 208: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),    // 209: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),              // 210: sluice.v1.Obligations
-	(*PolicyComparison)(nil),         // 211: sluice.v1.PolicyComparison
-	(*AnswerProgress)(nil),           // 212: sluice.v1.AnswerProgress
-	(*PlanAhead)(nil),                // 213: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                 // 214: sluice.v1.JobPrice
-	(*RentPrices)(nil),               // 215: sluice.v1.RentPrices
-	(*Trend)(nil),                    // 216: sluice.v1.Trend
-	(*PlaceTrend)(nil),               // 217: sluice.v1.PlaceTrend
-	(*Dip)(nil),                      // 218: sluice.v1.Dip
-	(*PastIncidents)(nil),            // 219: sluice.v1.PastIncidents
-	(*Books)(nil),                    // 220: sluice.v1.Books
-	(*ListMonthsResponse)(nil),       // 221: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                    // 222: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),   // 223: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),     // 224: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),      // 225: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),            // 226: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),          // 227: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                   // 228: sluice.v1.Bridge
-	(*TenantCosts)(nil),              // 229: sluice.v1.TenantCosts
-	(*BooksFile)(nil),                // 230: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),       // 231: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),      // 232: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                   // 233: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),      // 234: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),    // 235: sluice.v1.RotateSecretsResponse
-	(*TenantRemoval)(nil),            // 236: sluice.v1.TenantRemoval
-	(*ListIncidentsResponse)(nil),    // 237: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                 // 238: sluice.v1.Incident
-	(*ListAuditResponse)(nil),        // 239: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),                // 240: sluice.v1.AuditHead
-	(*AuditVerification)(nil),        // 241: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),        // 242: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                    // 243: sluice.v1.Proof
-	(*Quarters)(nil),                 // 244: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),       // 245: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),      // 246: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),         // 247: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                   // 248: sluice.v1.Caller
-	(*ListLegacyResponse)(nil),       // 249: sluice.v1.ListLegacyResponse
+	(*SaveDataSetRequest)(nil),       // 152: sluice.v1.SaveDataSetRequest
+	(*Visit)(nil),                    // 153: sluice.v1.Visit
+	(*ReadJobFilesRequest)(nil),      // 154: sluice.v1.ReadJobFilesRequest
+	(*ApplyServiceRequest)(nil),      // 155: sluice.v1.ApplyServiceRequest
+	(*ScaleServiceRequest)(nil),      // 156: sluice.v1.ScaleServiceRequest
+	(*ListServicesRequest)(nil),      // 157: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),        // 158: sluice.v1.GetServiceRequest
+	(*DeleteServiceRequest)(nil),     // 159: sluice.v1.DeleteServiceRequest
+	(*ListEndpointsRequest)(nil),     // 160: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),    // 161: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),   // 162: sluice.v1.ComparePoliciesRequest
+	(*GetAnswerProgressRequest)(nil), // 163: sluice.v1.GetAnswerProgressRequest
+	(*GetPlanAheadRequest)(nil),      // 164: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),          // 165: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),         // 166: sluice.v1.PriceRentRequest
+	(*GetTrendRequest)(nil),          // 167: sluice.v1.GetTrendRequest
+	(*PastRequest)(nil),              // 168: sluice.v1.PastRequest
+	(*GetBooksRequest)(nil),          // 169: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),        // 170: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),        // 171: sluice.v1.CloseMonthRequest
+	(*ImportPaymentsRequest)(nil),    // 172: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),      // 173: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),       // 174: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),        // 175: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),           // 176: sluice.v1.RepriceRequest
+	(*GetBridgeRequest)(nil),         // 177: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),    // 178: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),       // 179: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),        // 180: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),       // 181: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),         // 182: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),       // 183: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),      // 184: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),     // 185: sluice.v1.RotateSecretsRequest
+	(*RemoveTenantRequest)(nil),      // 186: sluice.v1.RemoveTenantRequest
+	(*ListIncidentsRequest)(nil),     // 187: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),      // 188: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),      // 189: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),         // 190: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),      // 191: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),       // 192: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),         // 193: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),          // 194: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),       // 195: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),        // 196: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),       // 197: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),          // 198: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),         // 199: sluice.v1.GetCallerRequest
+	(*ListLegacyRequest)(nil),        // 200: sluice.v1.ListLegacyRequest
+	(*TendDevicesResponse)(nil),      // 201: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),        // 202: sluice.v1.SignalJobResponse
+	(*FileList)(nil),                 // 203: sluice.v1.FileList
+	(*GetDiskUsageResponse)(nil),     // 204: sluice.v1.GetDiskUsageResponse
+	(*SaveDataSetResponse)(nil),      // 205: sluice.v1.SaveDataSetResponse
+	(*VisitReply)(nil),               // 206: sluice.v1.VisitReply
+	(*ReadJobFilesResponse)(nil),     // 207: sluice.v1.ReadJobFilesResponse
+	(*ApplyServiceResponse)(nil),     // 208: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),     // 209: sluice.v1.ListServicesResponse
+	(*Service)(nil),                  // 210: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),    // 211: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),              // 212: sluice.v1.Obligations
+	(*PolicyComparison)(nil),         // 213: sluice.v1.PolicyComparison
+	(*AnswerProgress)(nil),           // 214: sluice.v1.AnswerProgress
+	(*PlanAhead)(nil),                // 215: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                 // 216: sluice.v1.JobPrice
+	(*RentPrices)(nil),               // 217: sluice.v1.RentPrices
+	(*Trend)(nil),                    // 218: sluice.v1.Trend
+	(*PlaceTrend)(nil),               // 219: sluice.v1.PlaceTrend
+	(*Dip)(nil),                      // 220: sluice.v1.Dip
+	(*PastIncidents)(nil),            // 221: sluice.v1.PastIncidents
+	(*Books)(nil),                    // 222: sluice.v1.Books
+	(*ListMonthsResponse)(nil),       // 223: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                    // 224: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),   // 225: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),     // 226: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),      // 227: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),            // 228: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),          // 229: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                   // 230: sluice.v1.Bridge
+	(*TenantCosts)(nil),              // 231: sluice.v1.TenantCosts
+	(*BooksFile)(nil),                // 232: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),       // 233: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),      // 234: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                   // 235: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),      // 236: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),    // 237: sluice.v1.RotateSecretsResponse
+	(*TenantRemoval)(nil),            // 238: sluice.v1.TenantRemoval
+	(*ListIncidentsResponse)(nil),    // 239: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                 // 240: sluice.v1.Incident
+	(*ListAuditResponse)(nil),        // 241: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),                // 242: sluice.v1.AuditHead
+	(*AuditVerification)(nil),        // 243: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),        // 244: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                    // 245: sluice.v1.Proof
+	(*Quarters)(nil),                 // 246: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),       // 247: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),      // 248: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),         // 249: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                   // 250: sluice.v1.Caller
+	(*ListLegacyResponse)(nil),       // 251: sluice.v1.ListLegacyResponse
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -13930,166 +13933,168 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	149, // 150: sluice.v1.Operator.ListJobFiles:input_type -> sluice.v1.ListJobFilesRequest
 	150, // 151: sluice.v1.Operator.DeleteJobFiles:input_type -> sluice.v1.DeleteJobFilesRequest
 	151, // 152: sluice.v1.Operator.GetDiskUsage:input_type -> sluice.v1.GetDiskUsageRequest
-	152, // 153: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	153, // 154: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
-	152, // 155: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
-	154, // 156: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	155, // 157: sluice.v1.Operator.ScaleService:input_type -> sluice.v1.ScaleServiceRequest
-	156, // 158: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	157, // 159: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	158, // 160: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	159, // 161: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	67,  // 162: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	71,  // 163: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	28,  // 164: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 165: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 166: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	73,  // 167: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	81,  // 168: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	160, // 169: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	161, // 170: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	162, // 171: sluice.v1.Operator.GetAnswerProgress:input_type -> sluice.v1.GetAnswerProgressRequest
-	163, // 172: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	164, // 173: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	165, // 174: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	82,  // 175: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	85,  // 176: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	87,  // 177: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	92,  // 178: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	97,  // 179: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	101, // 180: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	166, // 181: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
-	167, // 182: sluice.v1.Operator.GetPlaceTrend:input_type -> sluice.v1.PastRequest
-	167, // 183: sluice.v1.Operator.ExplainDip:input_type -> sluice.v1.PastRequest
-	167, // 184: sluice.v1.Operator.ListPastIncidents:input_type -> sluice.v1.PastRequest
-	107, // 185: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	168, // 186: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	169, // 187: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	170, // 188: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	171, // 189: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	172, // 190: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	173, // 191: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	174, // 192: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	175, // 193: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	176, // 194: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	177, // 195: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	178, // 196: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	113, // 197: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	118, // 198: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 199: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	120, // 200: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	179, // 201: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	180, // 202: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	181, // 203: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	182, // 204: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	183, // 205: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	184, // 206: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	185, // 207: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	186, // 208: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	187, // 209: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	188, // 210: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	189, // 211: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	190, // 212: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	191, // 213: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	192, // 214: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	193, // 215: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	194, // 216: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	195, // 217: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	196, // 218: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	197, // 219: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	198, // 220: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	199, // 221: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	122, // 222: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 223: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	33,  // 224: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	38,  // 225: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	66,  // 226: sluice.v1.Operator.GpuLogs:output_type -> sluice.v1.GpuLogsResponse
-	200, // 227: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	43,  // 228: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	45,  // 229: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	54,  // 230: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	54,  // 231: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	54,  // 232: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	54,  // 233: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	54,  // 234: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	54,  // 235: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	63,  // 236: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	201, // 237: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	202, // 238: sluice.v1.Operator.ListJobFiles:output_type -> sluice.v1.FileList
-	202, // 239: sluice.v1.Operator.DeleteJobFiles:output_type -> sluice.v1.FileList
-	203, // 240: sluice.v1.Operator.GetDiskUsage:output_type -> sluice.v1.GetDiskUsageResponse
-	204, // 241: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	205, // 242: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
-	204, // 243: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
-	206, // 244: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	206, // 245: sluice.v1.Operator.ScaleService:output_type -> sluice.v1.ApplyServiceResponse
-	207, // 246: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	208, // 247: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	208, // 248: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	209, // 249: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	68,  // 250: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	72,  // 251: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	29,  // 252: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 253: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 254: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	74,  // 255: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	89,  // 256: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	210, // 257: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	211, // 258: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	212, // 259: sluice.v1.Operator.GetAnswerProgress:output_type -> sluice.v1.AnswerProgress
-	213, // 260: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	214, // 261: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	215, // 262: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	83,  // 263: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	86,  // 264: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	83,  // 265: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	93,  // 266: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	98,  // 267: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	102, // 268: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	216, // 269: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
-	217, // 270: sluice.v1.Operator.GetPlaceTrend:output_type -> sluice.v1.PlaceTrend
-	218, // 271: sluice.v1.Operator.ExplainDip:output_type -> sluice.v1.Dip
-	219, // 272: sluice.v1.Operator.ListPastIncidents:output_type -> sluice.v1.PastIncidents
-	108, // 273: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	220, // 274: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	221, // 275: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	222, // 276: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	223, // 277: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	224, // 278: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	225, // 279: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	226, // 280: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	227, // 281: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	228, // 282: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	229, // 283: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	230, // 284: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	114, // 285: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	119, // 286: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 287: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	121, // 288: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	231, // 289: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	232, // 290: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	233, // 291: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	234, // 292: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	233, // 293: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	235, // 294: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	236, // 295: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	237, // 296: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	238, // 297: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	238, // 298: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	239, // 299: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	240, // 300: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	241, // 301: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	242, // 302: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	243, // 303: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	244, // 304: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	245, // 305: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	246, // 306: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	247, // 307: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	248, // 308: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	249, // 309: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	123, // 310: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	223, // [223:311] is the sub-list for method output_type
-	135, // [135:223] is the sub-list for method input_type
+	152, // 153: sluice.v1.Operator.SaveDataSet:input_type -> sluice.v1.SaveDataSetRequest
+	153, // 154: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	154, // 155: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
+	153, // 156: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
+	155, // 157: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	156, // 158: sluice.v1.Operator.ScaleService:input_type -> sluice.v1.ScaleServiceRequest
+	157, // 159: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	158, // 160: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	159, // 161: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	160, // 162: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	67,  // 163: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	71,  // 164: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	28,  // 165: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 166: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 167: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	73,  // 168: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	81,  // 169: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	161, // 170: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	162, // 171: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	163, // 172: sluice.v1.Operator.GetAnswerProgress:input_type -> sluice.v1.GetAnswerProgressRequest
+	164, // 173: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	165, // 174: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	166, // 175: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	82,  // 176: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	85,  // 177: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	87,  // 178: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	92,  // 179: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	97,  // 180: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	101, // 181: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	167, // 182: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
+	168, // 183: sluice.v1.Operator.GetPlaceTrend:input_type -> sluice.v1.PastRequest
+	168, // 184: sluice.v1.Operator.ExplainDip:input_type -> sluice.v1.PastRequest
+	168, // 185: sluice.v1.Operator.ListPastIncidents:input_type -> sluice.v1.PastRequest
+	107, // 186: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	169, // 187: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	170, // 188: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	171, // 189: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	172, // 190: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	173, // 191: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	174, // 192: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	175, // 193: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	176, // 194: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	177, // 195: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	178, // 196: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	179, // 197: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	113, // 198: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	118, // 199: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 200: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	120, // 201: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	180, // 202: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	181, // 203: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	182, // 204: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	183, // 205: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	184, // 206: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	185, // 207: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	186, // 208: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	187, // 209: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	188, // 210: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	189, // 211: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	190, // 212: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	191, // 213: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	192, // 214: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	193, // 215: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	194, // 216: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	195, // 217: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	196, // 218: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	197, // 219: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	198, // 220: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	199, // 221: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	200, // 222: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	122, // 223: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 224: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	33,  // 225: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	38,  // 226: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	66,  // 227: sluice.v1.Operator.GpuLogs:output_type -> sluice.v1.GpuLogsResponse
+	201, // 228: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	43,  // 229: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	45,  // 230: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	54,  // 231: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	54,  // 232: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	54,  // 233: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	54,  // 234: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	54,  // 235: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	54,  // 236: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	63,  // 237: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	202, // 238: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	203, // 239: sluice.v1.Operator.ListJobFiles:output_type -> sluice.v1.FileList
+	203, // 240: sluice.v1.Operator.DeleteJobFiles:output_type -> sluice.v1.FileList
+	204, // 241: sluice.v1.Operator.GetDiskUsage:output_type -> sluice.v1.GetDiskUsageResponse
+	205, // 242: sluice.v1.Operator.SaveDataSet:output_type -> sluice.v1.SaveDataSetResponse
+	206, // 243: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	207, // 244: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
+	206, // 245: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
+	208, // 246: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	208, // 247: sluice.v1.Operator.ScaleService:output_type -> sluice.v1.ApplyServiceResponse
+	209, // 248: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	210, // 249: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	210, // 250: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	211, // 251: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	68,  // 252: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	72,  // 253: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	29,  // 254: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 255: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 256: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	74,  // 257: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	89,  // 258: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	212, // 259: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	213, // 260: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	214, // 261: sluice.v1.Operator.GetAnswerProgress:output_type -> sluice.v1.AnswerProgress
+	215, // 262: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	216, // 263: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	217, // 264: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	83,  // 265: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	86,  // 266: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	83,  // 267: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	93,  // 268: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	98,  // 269: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	102, // 270: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	218, // 271: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
+	219, // 272: sluice.v1.Operator.GetPlaceTrend:output_type -> sluice.v1.PlaceTrend
+	220, // 273: sluice.v1.Operator.ExplainDip:output_type -> sluice.v1.Dip
+	221, // 274: sluice.v1.Operator.ListPastIncidents:output_type -> sluice.v1.PastIncidents
+	108, // 275: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	222, // 276: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	223, // 277: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	224, // 278: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	225, // 279: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	226, // 280: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	227, // 281: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	228, // 282: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	229, // 283: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	230, // 284: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	231, // 285: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	232, // 286: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	114, // 287: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	119, // 288: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 289: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	121, // 290: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	233, // 291: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	234, // 292: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	235, // 293: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	236, // 294: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	235, // 295: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	237, // 296: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	238, // 297: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	239, // 298: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	240, // 299: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	240, // 300: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	241, // 301: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	242, // 302: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	243, // 303: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	244, // 304: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	245, // 305: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	246, // 306: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	247, // 307: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	248, // 308: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	249, // 309: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	250, // 310: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	251, // 311: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	123, // 312: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	224, // [224:313] is the sub-list for method output_type
+	135, // [135:224] is the sub-list for method input_type
 	135, // [135:135] is the sub-list for extension type_name
 	135, // [135:135] is the sub-list for extension extendee
 	0,   // [0:135] is the sub-list for field type_name

@@ -37,6 +37,7 @@ const (
 	Operator_ListJobFiles_FullMethodName      = "/sluice.v1.Operator/ListJobFiles"
 	Operator_DeleteJobFiles_FullMethodName    = "/sluice.v1.Operator/DeleteJobFiles"
 	Operator_GetDiskUsage_FullMethodName      = "/sluice.v1.Operator/GetDiskUsage"
+	Operator_SaveDataSet_FullMethodName       = "/sluice.v1.Operator/SaveDataSet"
 	Operator_ExecJob_FullMethodName           = "/sluice.v1.Operator/ExecJob"
 	Operator_ReadJobFiles_FullMethodName      = "/sluice.v1.Operator/ReadJobFiles"
 	Operator_WriteJobFiles_FullMethodName     = "/sluice.v1.Operator/WriteJobFiles"
@@ -148,6 +149,8 @@ type OperatorClient interface {
 	DeleteJobFiles(ctx context.Context, in *DeleteJobFilesRequest, opts ...grpc.CallOption) (*FileList, error)
 	// GetDiskUsage lists the tenants' shares of the nodes' disks, and the jobs that fill them.
 	GetDiskUsage(ctx context.Context, in *GetDiskUsageRequest, opts ...grpc.CallOption) (*GetDiskUsageResponse, error)
+	// SaveDataSet stores a file or folder of a job as the newest version of a data set. It has no REST form.
+	SaveDataSet(ctx context.Context, in *SaveDataSetRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[SaveDataSetResponse], error)
 	// ExecJob runs a command in the place of a running job. It has no REST form.
 	ExecJob(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[Visit, VisitReply], error)
 	// ReadJobFiles sends a file or folder of a running or ended job, as a tar archive.
@@ -481,9 +484,28 @@ func (c *operatorClient) GetDiskUsage(ctx context.Context, in *GetDiskUsageReque
 	return out, nil
 }
 
+func (c *operatorClient) SaveDataSet(ctx context.Context, in *SaveDataSetRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[SaveDataSetResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[2], Operator_SaveDataSet_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[SaveDataSetRequest, SaveDataSetResponse]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Operator_SaveDataSetClient = grpc.ServerStreamingClient[SaveDataSetResponse]
+
 func (c *operatorClient) ExecJob(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[Visit, VisitReply], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[2], Operator_ExecJob_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[3], Operator_ExecJob_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -496,7 +518,7 @@ type Operator_ExecJobClient = grpc.BidiStreamingClient[Visit, VisitReply]
 
 func (c *operatorClient) ReadJobFiles(ctx context.Context, in *ReadJobFilesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReadJobFilesResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[3], Operator_ReadJobFiles_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[4], Operator_ReadJobFiles_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -515,7 +537,7 @@ type Operator_ReadJobFilesClient = grpc.ServerStreamingClient[ReadJobFilesRespon
 
 func (c *operatorClient) WriteJobFiles(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[Visit, VisitReply], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[4], Operator_WriteJobFiles_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[5], Operator_WriteJobFiles_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1188,7 +1210,7 @@ func (c *operatorClient) ListLegacy(ctx context.Context, in *ListLegacyRequest, 
 
 func (c *operatorClient) Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[5], Operator_Watch_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[6], Operator_Watch_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1244,6 +1266,8 @@ type OperatorServer interface {
 	DeleteJobFiles(context.Context, *DeleteJobFilesRequest) (*FileList, error)
 	// GetDiskUsage lists the tenants' shares of the nodes' disks, and the jobs that fill them.
 	GetDiskUsage(context.Context, *GetDiskUsageRequest) (*GetDiskUsageResponse, error)
+	// SaveDataSet stores a file or folder of a job as the newest version of a data set. It has no REST form.
+	SaveDataSet(*SaveDataSetRequest, grpc.ServerStreamingServer[SaveDataSetResponse]) error
 	// ExecJob runs a command in the place of a running job. It has no REST form.
 	ExecJob(grpc.BidiStreamingServer[Visit, VisitReply]) error
 	// ReadJobFiles sends a file or folder of a running or ended job, as a tar archive.
@@ -1432,6 +1456,9 @@ func (UnimplementedOperatorServer) DeleteJobFiles(context.Context, *DeleteJobFil
 }
 func (UnimplementedOperatorServer) GetDiskUsage(context.Context, *GetDiskUsageRequest) (*GetDiskUsageResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetDiskUsage not implemented")
+}
+func (UnimplementedOperatorServer) SaveDataSet(*SaveDataSetRequest, grpc.ServerStreamingServer[SaveDataSetResponse]) error {
+	return status.Error(codes.Unimplemented, "method SaveDataSet not implemented")
 }
 func (UnimplementedOperatorServer) ExecJob(grpc.BidiStreamingServer[Visit, VisitReply]) error {
 	return status.Error(codes.Unimplemented, "method ExecJob not implemented")
@@ -1973,6 +2000,17 @@ func _Operator_GetDiskUsage_Handler(srv interface{}, ctx context.Context, dec fu
 	}
 	return interceptor(ctx, in, info, handler)
 }
+
+func _Operator_SaveDataSet_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(SaveDataSetRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(OperatorServer).SaveDataSet(m, &grpc.GenericServerStream[SaveDataSetRequest, SaveDataSetResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Operator_SaveDataSetServer = grpc.ServerStreamingServer[SaveDataSetResponse]
 
 func _Operator_ExecJob_Handler(srv interface{}, stream grpc.ServerStream) error {
 	return srv.(OperatorServer).ExecJob(&grpc.GenericServerStream[Visit, VisitReply]{ServerStream: stream})
@@ -3543,6 +3581,11 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "JobLogs",
 			Handler:       _Operator_JobLogs_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "SaveDataSet",
+			Handler:       _Operator_SaveDataSet_Handler,
 			ServerStreams: true,
 		},
 		{

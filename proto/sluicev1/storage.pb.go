@@ -130,8 +130,9 @@ type DiskShare struct {
 	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`                                // in all, with logs and /tmp
 	NeededBytes   int64                  `protobuf:"varint,4,opt,name=needed_bytes,json=neededBytes,proto3" json:"needed_bytes,omitempty"` // the part that the node may not remove
 	CacheBytes    int64                  `protobuf:"varint,5,opt,name=cache_bytes,json=cacheBytes,proto3" json:"cache_bytes,omitempty"`
-	LimitBytes    int64                  `protobuf:"varint,6,opt,name=limit_bytes,json=limitBytes,proto3" json:"limit_bytes,omitempty"` // 0 = none
-	Full          bool                   `protobuf:"varint,7,opt,name=full,proto3" json:"full,omitempty"`                               // the node takes no job of the tenant
+	LimitBytes    int64                  `protobuf:"varint,6,opt,name=limit_bytes,json=limitBytes,proto3" json:"limit_bytes,omitempty"`    // 0 = none
+	Full          bool                   `protobuf:"varint,7,opt,name=full,proto3" json:"full,omitempty"`                                  // the node takes no job of the tenant
+	InputsBytes   int64                  `protobuf:"varint,8,opt,name=inputs_bytes,json=inputsBytes,proto3" json:"inputs_bytes,omitempty"` // cached data sets and results, which may take the limit once more
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -213,6 +214,13 @@ func (x *DiskShare) GetFull() bool {
 		return x.Full
 	}
 	return false
+}
+
+func (x *DiskShare) GetInputsBytes() int64 {
+	if x != nil {
+		return x.InputsBytes
+	}
+	return 0
 }
 
 // FilesReport is a node's count of the files on its disk.
@@ -760,7 +768,7 @@ const file_sluice_v1_storage_proto_rawDesc = "" +
 	"\aremoval\x18\x05 \x01(\tR\aremoval\x12\x12\n" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12\x14\n" +
 	"\x05phase\x18\a \x01(\tR\x05phase\x12\x14\n" +
-	"\x05owner\x18\b \x01(\tR\x05owner\"\xc6\x01\n" +
+	"\x05owner\x18\b \x01(\tR\x05owner\"\xe9\x01\n" +
 	"\tDiskShare\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
@@ -770,7 +778,8 @@ const file_sluice_v1_storage_proto_rawDesc = "" +
 	"cacheBytes\x12\x1f\n" +
 	"\vlimit_bytes\x18\x06 \x01(\x03R\n" +
 	"limitBytes\x12\x12\n" +
-	"\x04full\x18\a \x01(\bR\x04full\"\xb8\x01\n" +
+	"\x04full\x18\a \x01(\bR\x04full\x12!\n" +
+	"\finputs_bytes\x18\b \x01(\x03R\vinputsBytes\"\xb8\x01\n" +
 	"\vFilesReport\x12*\n" +
 	"\x04jobs\x18\x01 \x03(\v2\x16.sluice.v1.StoredFilesR\x04jobs\x12,\n" +
 	"\x06shares\x18\x02 \x03(\v2\x14.sluice.v1.DiskShareR\x06shares\x12\x1a\n" +

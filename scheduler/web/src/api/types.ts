@@ -151,10 +151,16 @@ export interface DeleteJobFilesRequest { id: string; path: string; node: string;
 export const DeleteJobFilesRequest: DeleteJobFilesRequest = { id: '', path: '', node: '', checkpoints: false, all: false };
 export interface GetDiskUsageRequest { tenant: string; node: string }
 export const GetDiskUsageRequest: GetDiskUsageRequest = { tenant: '', node: '' };
-export interface DiskShare { tenant: string; node: string; bytes: number; needed_bytes: number; cache_bytes: number; limit_bytes: number; full: boolean }
-export const DiskShare: DiskShare = { tenant: '', node: '', bytes: 0, needed_bytes: 0, cache_bytes: 0, limit_bytes: 0, full: false };
+export interface DiskShare { tenant: string; node: string; bytes: number; needed_bytes: number; cache_bytes: number; limit_bytes: number; full: boolean; inputs_bytes: number }
+export const DiskShare: DiskShare = { tenant: '', node: '', bytes: 0, needed_bytes: 0, cache_bytes: 0, limit_bytes: 0, full: false, inputs_bytes: 0 };
 export interface GetDiskUsageResponse { jobs: StoredFiles[]; shares: DiskShare[] }
 export const GetDiskUsageResponse: GetDiskUsageResponse = { jobs: [StoredFiles], shares: [DiskShare] };
+export interface SaveDataSetRequest { name: string; id: string; path: string; node: string; checkpoint: boolean }
+export const SaveDataSetRequest: SaveDataSetRequest = { name: '', id: '', path: '', node: '', checkpoint: false };
+export interface DataSet { name: string; tenant: string; version: string; bytes: number; state: string; owner: string; uploaded_ms: number; bucket: boolean; replaces: string }
+export const DataSet: DataSet = { name: '', tenant: '', version: '', bytes: 0, state: '', owner: '', uploaded_ms: 0, bucket: false, replaces: '' };
+export interface SaveDataSetResponse { done_bytes: number; total_bytes: number; set: DataSet; differing: string[] }
+export const SaveDataSetResponse: SaveDataSetResponse = { done_bytes: 0, total_bytes: 0, set: DataSet, differing: [] };
 export interface ReadJobFilesRequest { id: string; path: string; node: string; checkpoint: boolean; extended: boolean }
 export const ReadJobFilesRequest: ReadJobFilesRequest = { id: '', path: '', node: '', checkpoint: false, extended: false };
 export interface ReadJobFilesResponse { data: string; total_bytes: number; sha256: string; changed: string[]; differing: string[] }
