@@ -74,6 +74,10 @@ func TestADataSetOnThreeServers(t *testing.T) {
 	if workload.KindOf(err) != workload.Denied {
 		t.Errorf("a node without the job: got %v, want a refusal", err)
 	}
+	err = transfer.GetPiece(ctx, data, &sluicev1.PieceRequest{Dir: filepath.Dir(tree.Dir) + "/job-1", Digest: tree.Manifest}, new(bytes.Buffer))
+	if workload.KindOf(err) != workload.Denied {
+		t.Errorf("a person who reads a job's pieces: got %v, want a refusal", err)
+	}
 
 	fault := &sluicev1.TransferFault{Dir: tree.Dir, Upload: tree.Upload, Text: "bad", Damaged: true}
 	check(nil, again(func() error {

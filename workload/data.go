@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -10,10 +9,10 @@ import (
 const InputsDir = JobDir + "/inputs"
 
 const (
-	// MaxInputs bounds a job's data sets and results together.
-	MaxInputs = 16
+	// MaxInputs bounds a job's data sets and results together. Each job of an array counts.
+	MaxInputs = 256
 	// MaxCached bounds the inputs in one node's cache.
-	MaxCached = 256
+	MaxCached = 512
 	// VersionDigits is how many digits of its content's digest name a data set's version.
 	VersionDigits = 12
 )
@@ -133,37 +132,4 @@ type Restore struct {
 	Checkpoint []Tree `json:"checkpoint,omitempty"`
 	// Loss says what the folder lacks, or is empty.
 	Loss string `json:"loss,omitempty"`
-}
-
-// HasInputs reports whether the job reads from the store.
-func (r *Run) HasInputs() bool { return len(r.Data)+len(r.Results) > 0 }
-
-// SplitInput splits an entry of Run.Data or Run.Results. The pin is a version or a job, and may be empty.
-func SplitInput(entry string) (name, pin string) {
-	name, pin, _ = strings.Cut(entry, "@")
-	return name, pin
-}
-
-func (r Run) checkInputs(bad func(path, format string, args ...any)) {
-	if n := len(r.Data) + len(r.Results); n > MaxInputs {
-		bad("run.data", "and run.results have %d entries, and may have %d", n, MaxInputs)
-		return
-	}
-	var names []string
-	for i, entry := range slices.Concat(r.Data, r.Results) {
-		path, isSet := fmt.Sprintf("run.data[%d]", i), i < len(r.Data)
-		if !isSet {
-			path = fmt.Sprintf("run.results[%d]", i-len(r.Data))
-		}
-		name, pin := SplitInput(entry)
-		switch {
-		case isSet && (!ValidName(name) || (name != entry && len(pin) != VersionDigits)):
-			bad(path, "%.80q names no data set: write NAME or NAME@VERSION, as sluice data list shows them", entry)
-		case name == "" || (name != entry && (!ValidName(name) || pin == "")):
-			bad(path, "%.80q names no job: write JOB or FOLDER@JOB", entry)
-		case slices.Contains(names, name):
-			bad(path, "is the second input named %.80s: a job's results can get another name, as in other@JOB", name)
-		}
-		names = append(names, name)
-	}
 }

@@ -75,7 +75,8 @@ type Run struct {
 	Code string `json:"code,omitempty" since:"12"`
 	// Setup is a shell command that runs before Command, at each start.
 	Setup string `json:"setup,omitempty" since:"13"`
-	// Data names data sets as NAME@VERSION, and Results earlier jobs as NAME@ID. The server adds what a document leaves out.
+	// Data names data sets as NAME@VERSION, and Results earlier jobs as NAME@ID, each with an optional :PATH.
+	// The server adds what a document leaves out.
 	Data    []string `json:"data,omitempty" since:"14"`
 	Results []string `json:"results,omitempty" since:"14"`
 	// CPUs, in thousandths of a processor, and Memory, in bytes, bound what the

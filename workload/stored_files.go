@@ -59,6 +59,8 @@ type DiskShare struct {
 	Cache  int64      `json:"cache,omitempty"`
 	Limit  int64      `json:"limit,omitempty"` // Limit is 0 if there is none.
 	Full   bool       `json:"full,omitempty"`  // Full closes the node to the tenant's queued jobs.
+	// Inputs is the tenant's cache of inputs, which Bytes leaves out. It may take Limit once more.
+	Inputs int64 `json:"inputs,omitempty" since:"15"`
 }
 
 // DiskWarningLevel returns the bytes from which the owners of jobs are warned: 80 % of a limit.

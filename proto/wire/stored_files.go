@@ -16,7 +16,8 @@ const (
 
 // DiskShareToProto converts a tenant's share of a node's disk.
 func DiskShareToProto(s workload.DiskShare) *pb.DiskShare {
-	return &pb.DiskShare{Tenant: string(s.Tenant), Bytes: s.Bytes, NeededBytes: s.Needed, CacheBytes: s.Cache, LimitBytes: s.Limit, Full: s.Full}
+	return &pb.DiskShare{Tenant: string(s.Tenant), Bytes: s.Bytes, NeededBytes: s.Needed, CacheBytes: s.Cache, LimitBytes: s.Limit, Full: s.Full,
+		InputsBytes: s.Inputs}
 }
 
 // FilesReportToProto converts a node's count of its files.
@@ -49,7 +50,7 @@ func FilesReportFromProto(m *pb.FilesReport) workload.FilesReport {
 	for _, s := range m.GetShares() {
 		if workload.ValidName(s.Tenant) {
 			r.Shares = append(r.Shares, workload.DiskShare{Tenant: workload.TenantName(s.Tenant), Bytes: s.Bytes, Needed: s.NeededBytes,
-				Cache: s.CacheBytes, Limit: s.LimitBytes, Full: s.Full})
+				Cache: s.CacheBytes, Limit: s.LimitBytes, Full: s.Full, Inputs: s.InputsBytes})
 		}
 	}
 	return r

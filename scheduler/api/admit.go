@@ -107,6 +107,10 @@ func (f fleetFigures) CheckBudget(j state.Job, spec workload.Spec) error {
 func prepareRevival(v *state.View, j state.Job, c *state.JobSteered) error {
 	switch {
 	case !c.Requeue || !j.Phase.Final() || (j.Spec.Run.Script == "" && !v.Has(state.FeatureRequeueAnyJob)):
+	case !c.Hold && failedStep(v, j) != 0:
+		step := failedStep(v, j)
+		return workload.Errorf(workload.Conflict, "job %s reads the results of job %s, which has ended without success", j.ID, step).
+			Hint("sluice job requeue %s %s; or, if a new job has taken the place of job %[1]s, submit this step again", step, j.ID)
 	case j.Spec.Run.Env[slurm.VarNoRequeue] != "":
 		return workload.Errorf(workload.Conflict, "job %s was submitted with --no-requeue", j.ID).Hint("to run it again, submit it again")
 	case j.Spec.Run.Script == "":

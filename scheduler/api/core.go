@@ -62,6 +62,8 @@ type Code interface {
 type Data interface {
 	// Prepare readies a store that nothing has used yet.
 	Prepare(ctx context.Context) error
+	// SaveSet uploads an archive as a set's newest version. It calls read twice.
+	SaveSet(ctx context.Context, set state.SetName, read func(use func(io.Reader) error) error) (*sluicev1.DataSet, error)
 	// Read passes a tree's verified archive to use.
 	Read(ctx context.Context, tree workload.Tree, use func(io.Reader) error) error
 }

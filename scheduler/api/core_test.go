@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"sync"
 	"testing"
@@ -508,7 +509,13 @@ func working(t *testing.T) (*fake, sluicev1.OperatorServer) {
 
 // core has the fake stand in for every part.
 func (f *fake) core() Core {
-	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f), metering.NewRecorder(f, quiet()), &trends.Store{}, reports{}, f, nil, nil}
+	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f), metering.NewRecorder(f, quiet()), &trends.Store{}, reports{}, f, fakeStore{}, nil}
+}
+
+type fakeStore struct{ Data }
+
+func (fakeStore) SaveSet(_ context.Context, set state.SetName, _ func(func(io.Reader) error) error) (*sluicev1.DataSet, error) {
+	return &sluicev1.DataSet{Name: set.Name}, nil
 }
 
 func (f *fake) CheckCode(context.Context, *state.View, string, string, workload.TenantName) error {

@@ -192,7 +192,7 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	}
 	spec.After = admitted.After
 	o.warnOfJob(ctx, v, spec)
-	warned := slices.Concat(warnings(v, spec), admitted.Warnings, whole, oneNode)
+	warned := slices.Concat(warnings(v, spec), admitted.Warnings, whole, oneNode, warnOfDroppedSettings(v, spec))
 	if array != nil && !v.Has(state.FeatureJobArrays) {
 		return nil, workload.Errorf(workload.Invalid, "array: older servers of this cluster do not support job arrays").Hint("submit one job for each index, or upgrade them: sluice cluster status")
 	}

@@ -49,7 +49,7 @@ const (
 // goes what the request needs beside the job.
 var onJobs = map[string]string{
 	"CancelJob": "", "HoldJob": "", "ReleaseJob": "", "RequeueJob": "", "JobLogs": "", "UpdateJob": `"name":"x"`, "SignalJob": `"signal":"USR1"`, "ExecJob": "",
-	"ReadJobFiles": "", "WriteJobFiles": "", "ListJobFiles": "", "DeleteJobFiles": `"path":"x"`,
+	"ReadJobFiles": "", "WriteJobFiles": "", "SaveDataSet": "", "ListJobFiles": "", "DeleteJobFiles": `"path":"x"`,
 }
 
 // deeds has every other method of the service.

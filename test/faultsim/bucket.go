@@ -144,11 +144,14 @@ func (d *dataDir) judgeInputs(t *workload.TrainOrder) {
 	if got, want := len(t.Inputs), len(run.Data)+len(run.Results); got != want {
 		w.fail(ruleInputs, "job %d starts with %d inputs, want %d", t.Job, got, want)
 	}
+	if agent := w.state.Nodes.At(d.n.id).Agent; len(run.InputPaths()) > 0 && !agent.Has(state.FeatureInputPaths) {
+		w.fail(ruleInputs, "job %d starts on %s, whose agent ignores the paths of inputs", t.Job, d.n.id)
+	}
 	for _, in := range t.Inputs {
 		if !slices.Contains(d.cached, in.Key()) && d.n != w.bucket.destroyed { // A real agent returns the job to the queue.
 			w.fail(ruleInputs, "job %d starts on %s, which lacks %s", t.Job, d.n.id, in.Name)
 		}
-		if got := in.Name + "@" + in.Tree.Version(); !in.Result && !slices.Contains(run.Data, got) {
+		if got := in.Name + "@" + in.Tree.Version(); !in.Result && !readsVersion(run, got) {
 			w.fail(ruleInputs, "job %d reads %s, want %s", t.Job, got, run.Data)
 		}
 		w.cover[valueIf(in.Result, "data: result read", "data: set read")]++

@@ -2,8 +2,10 @@ package faultsim
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // Each version takes versionBytes, and the tenant's share holds versionsInShare.
@@ -20,7 +22,7 @@ func (w *world) judgeVersions(c state.Command) {
 	}
 	w.bucket.versions = now
 	for _, j := range w.jobsWhere(func(j *state.Job) bool { return !j.Phase.Final() && len(j.Spec.Run.Data) > 0 }) {
-		if !slices.Contains(now, j.Spec.Run.Data[0]) {
+		if version, _, _ := strings.Cut(j.Spec.Run.Data[0], ":"); !slices.Contains(now, version) {
 			w.fail(ruleSets, "job %d waits for %s, and the store has %v", j.ID, j.Spec.Run.Data[0], now)
 		}
 	}
@@ -36,7 +38,7 @@ func (w *world) judgeVersions(c state.Command) {
 
 func (w *world) judgeLostVersion(c state.Command, before []string, lost int) {
 	unnamed := func(version string) bool {
-		return len(w.jobsWhere(func(j *state.Job) bool { return slices.Contains(j.Spec.Run.Data, version) })) == 0
+		return len(w.jobsWhere(func(j *state.Job) bool { return readsVersion(j.Spec.Run, version) })) == 0
 	}
 	switch first := slices.IndexFunc(before, unnamed); {
 	case c.Data != nil && c.Data.Delete != nil && c.Data.Delete.Version == "":
@@ -49,4 +51,8 @@ func (w *world) judgeLostVersion(c state.Command, before []string, lost int) {
 	default:
 		w.cover["data: version evicted"]++
 	}
+}
+
+func readsVersion(run workload.Run, version string) bool {
+	return slices.ContainsFunc(run.Data, func(entry string) bool { return strings.HasPrefix(entry+":", version+":") })
 }

@@ -90,7 +90,7 @@ func (c *client) submitReader() {
 	spec := w.drawJob()
 	spec.Tenant, spec.Gang, spec.Checkpoint.Dir = "default", workload.Gang{GPUs: oneOf(w, 1, 2, 3)}, ""
 	spec.Value.Bid = oneOf[workload.Rate](w, payingBid, 3*payingBid, 9*payingBid)
-	spec.Run.Data = []string{imageSet.Name}
+	spec.Run.Data = []string{imageSet.Name + valueIf(spec.Gang.GPUs == 2, ":./data", "")}
 	if id := c.someJob(); id != "" && w.chance(40) {
 		spec.Run.Results = []string{id}
 	}

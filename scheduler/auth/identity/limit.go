@@ -33,6 +33,8 @@ var (
 	enrollLimit = Limit{Every: time.Millisecond, Burst: 20_000, Open: 4000, who: "this address"}
 	// StoreReads limits a tenant's copies out of the store, each of which holds several pieces in memory.
 	StoreReads = Limit{Open: 4, who: "this tenant, copying from the store,"}
+	// SetSaves limits the data sets that a server makes of a tenant's jobs, each of which also holds a list of its files.
+	SetSaves = Limit{Open: 2, who: "this tenant, saving data sets,"}
 	// UnknownTokens limits join tokens that the server does not know. Refusing one for certain costs a
 	// log entry.
 	UnknownTokens = Limit{Every: 200 * time.Millisecond, Burst: 100, Open: 100, who: "this address, with join tokens that nobody knows"}

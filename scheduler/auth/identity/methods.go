@@ -42,11 +42,12 @@ var Methods = map[string]Rule{
 
 	"/sluice.v1.Data/ListDataSets":  submitters,
 	"/sluice.v1.Data/DeleteDataSet": submitters,
+	"/sluice.v1.Data/LocateDataSet": submitters,
 	"/sluice.v1.Data/OpenUpload":    uploaders,
 	"/sluice.v1.Data/LinkPiece":     uploaders,
 	"/sluice.v1.Data/FinishUpload":  uploaders,
 	"/sluice.v1.Data/PutPiece":      {Submitter, Operator, Admin, Agent, Server},
-	"/sluice.v1.Data/GetPiece":      {Server, Agent}, // A node gets only what its orders name.
+	"/sluice.v1.Data/GetPiece":      {Submitter, Operator, Admin, Agent, Server}, // A node gets only what its orders name.
 	"/sluice.v1.Data/CheckRoom":     servers,
 	"/sluice.v1.Data/ListPieces":    servers,
 	"/sluice.v1.Data/ReportCache":   nodes,
@@ -106,6 +107,7 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Operator/DeleteJobFiles": submitters,
 	"/sluice.v1.Operator/GetDiskUsage":   readers,
 
+	"/sluice.v1.Operator/SaveDataSet":   submitters,
 	"/sluice.v1.Operator/WriteJobFiles": submitters,
 	"/sluice.v1.Operator/ExplainGpu":    readers,
 	"/sluice.v1.Operator/ExplainJob":    readers,

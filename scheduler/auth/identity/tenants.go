@@ -15,7 +15,7 @@ var tenantMethods = []string{
 	"SubmitJob", "ListJobs", "GetJob", "CancelJob", "HoldJob", "ReleaseJob", "RequeueJob", "UpdateJob", "SignalJob", "ExecJob", "JobLogs", "ReadJobFiles", "WriteJobFiles", "ExplainJob",
 	"ApplyService", "ScaleService", "ListServices", "GetService", "DeleteService", "ListEndpoints",
 	"SetSecret", "ListSecrets", "DeleteSecret", "UploadCode",
-	"ListDataSets", "DeleteDataSet", "OpenUpload", "LinkPiece", "PutPiece", "FinishUpload",
+	"ListDataSets", "DeleteDataSet", "OpenUpload", "LinkPiece", "PutPiece", "FinishUpload", "LocateDataSet", "GetPiece", "SaveDataSet",
 	"ListJobFiles", "DeleteJobFiles", "GetDiskUsage",
 	"GetStatus", "ListNodes", "ListGpus", "ListPolicies", "GetBooks", "Watch",
 	"GetCaller", "PriceJob", "GetAnswerProgress", "ListAudit", "ListLegacy", "GetTrend",

@@ -107,6 +107,7 @@ type host struct {
 	gpus, free int
 	pays       workload.Rate // Its running jobs pay this much.
 	ready      bool          // It has all inputs.
+	related    bool          // It has some version of one of the sets, and so fetches less.
 	failing    bool
 }
 
@@ -120,16 +121,17 @@ type hostGroup struct {
 // hostsFor lists the nodes that suit a demand, the likeliest first. taken counts the free GPUs that earlier demands expect.
 func hostsFor(v *state.View, d *demand, taken map[workload.NodeID]int, now Now) (hosts []host) {
 	gang, ready := d.first.Spec.Gang, v.Data.NodesWith(d.inputs)
+	related := nodesWithAnyVersion(v, &d.first.Spec)
 	share, width := max(gang.PerNode, 1), gang.Widths()[0]
 	size, free := map[hostGroup]int{}, map[hostGroup]int{}
 	for id, n := range v.Nodes.Refs() { // The list is sorted below.
 		_, closed := v.NodeClosed(*n, now.Real)
-		if closed || n.Silent || !n.Agent.Has(state.FeatureData) || n.Share(d.first.Spec.Tenant).Full {
+		if closed || n.Silent || !v.CanRun(n.Agent, d.first) || n.Share(d.first.Spec.Tenant).Full {
 			continue
 		}
 		h := countGPUs(v, n, d.first.Spec)
 		h.gpus, h.free = h.gpus/share*share, max(h.free-taken[id], 0)/share*share
-		h.ready = state.HasNode(ready, id)
+		h.ready, h.related = state.HasNode(ready, id), related[id]
 		h.failing = slices.ContainsFunc(d.inputs, func(in workload.Input) bool { return v.Data.FaultOn(id, state.IDOf(in.Tree)) != "" })
 		size[h.group] += h.gpus
 		free[h.group] += h.free
@@ -138,9 +140,23 @@ func hostsFor(v *state.View, d *demand, taken map[workload.NodeID]int, now Now) 
 	hosts = slices.DeleteFunc(hosts, func(h host) bool { return h.gpus == 0 || size[h.group] < width })
 	slices.SortFunc(hosts, func(a, b host) int {
 		return cmp.Or(workload.CompareBool(b.free > 0, a.free > 0), workload.CompareBool(b.ready, a.ready), cmp.Compare(free[b.group], free[a.group]),
-			cmp.Compare(a.pays, b.pays), cmp.Compare(a.group.hall, b.group.hall), cmp.Compare(b.free, a.free), cmp.Compare(a.id, b.id))
+			cmp.Compare(a.pays, b.pays), workload.CompareBool(b.related, a.related),
+			cmp.Compare(a.group.hall, b.group.hall), cmp.Compare(b.free, a.free), cmp.Compare(a.id, b.id))
 	})
 	return hosts
+}
+
+func nodesWithAnyVersion(v *state.View, spec *workload.Spec) map[workload.NodeID]bool {
+	nodes := map[workload.NodeID]bool{}
+	for _, entry := range spec.Run.Data {
+		name, _ := workload.SplitInput(entry)
+		for _, version := range v.Data.Sets[state.SetName{Tenant: spec.Tenant, Name: name}.SetKey()].Versions {
+			for _, node := range v.Data.Cached[workload.Input{Tenant: spec.Tenant, Tree: version.Tree}.Key()] {
+				nodes[node] = true
+			}
+		}
+	}
+	return nodes
 }
 
 func countGPUs(v *state.View, n *state.Node, spec workload.Spec) host {

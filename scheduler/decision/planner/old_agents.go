@@ -15,7 +15,7 @@ func oldAgentsOf(v *state.View, nodes []*state.Node) map[state.AgentVersion][]wo
 	old := map[state.AgentVersion][]workload.NodeID{}
 	isGPU := func(id workload.DeviceID) bool { return v.Devices.At(id).Kind != workload.ASIC }
 	for _, n := range nodes {
-		if !n.Agent.Has(state.FeatureMovingFiles) && slices.ContainsFunc(n.Devices, isGPU) {
+		if !n.Agent.Has(state.FeatureInputPaths) && slices.ContainsFunc(n.Devices, isGPU) {
 			old[n.Agent] = append(old[n.Agent], n.ID)
 		}
 	}

@@ -66,8 +66,8 @@ type jobRun struct {
 	Workdir   string             `doc:"workdir,path,the job's own folder,the working directory"`
 	Code      string             `doc:"code,word,none,the digest of a code snapshot from sluice run, which is unpacked into the job's folder"`
 	Setup     string             `doc:"setup,command,none,a shell command that runs before the command at each start, such as pip install -r requirements.txt"`
-	Data      []string           `doc:"data,word,none,data sets of the tenant, as NAME or NAME@VERSION; the job reads each in SLUICE_INPUTS/NAME"`
-	Results   []string           `doc:"results,word,none,earlier jobs, as JOB or NAME@JOB; the job waits for their success, and reads their working directories in SLUICE_INPUTS/NAME"`
+	Data      []string           `doc:"data,word,none,data sets of the tenant, as NAME or NAME@VERSION; the job reads each in SLUICE_INPUTS/NAME, and with :PATH at the end also there"`
+	Results   []string           `doc:"results,word,none,earlier jobs or arrays, as JOB or NAME@JOB, with :PATH as for data; the job waits for their success, and reads their working directories in SLUICE_INPUTS/NAME"`
 	Env       map[string]string  `doc:"env,command,none,environment variables"`
 	User      string             `doc:"user,word,the tenant's own account,a user that the Tenant lists"`
 	CPUs      workload.HostShare `doc:"cpus,processors,no limit,the processor limit on each node"`

@@ -19,6 +19,8 @@ func (a AgentVersion) Outdated() bool { return !a.Has(FeatureJobFiles) }
 func (s *State) CanRun(a AgentVersion, j *Job) bool {
 	run := &j.Spec.Run
 	switch {
+	case !run.HasPlainInputs():
+		return a.Has(FeatureInputPaths)
 	case run.HasInputs(), j.Copies != nil && (j.Copies.Resumes || s.NeedsStore(j)):
 		return a.Has(FeatureData)
 	case j.Inherits != nil && j.Seed == nil && j.Started == 0:

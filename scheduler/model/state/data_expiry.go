@@ -31,7 +31,8 @@ func (r readers) of(set DataSet, v SetVersion) string {
 
 func (r readers) add(spec *workload.Spec, who string) {
 	for _, entry := range spec.Run.Data {
-		key := string(spec.Tenant) + "/" + entry
+		name, version := workload.SplitInput(entry)
+		key := string(spec.Tenant) + "/" + name + "@" + version
 		r.versions[key] = max(r.versions[key], who) // The order of the calls must not matter.
 	}
 	for _, entry := range spec.Run.Results {

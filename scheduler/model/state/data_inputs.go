@@ -60,7 +60,7 @@ func (s *State) InputsOf(spec *workload.Spec) (inputs []workload.Input, lack str
 		name, pin := workload.SplitInput(entry)
 		version, found := s.Data.Sets[SetName{spec.Tenant, name}.SetKey()].Find(pin)
 		if !found {
-			return nil, entry + " was deleted, and needs another upload"
+			return nil, name + "@" + pin + " was deleted, and needs another upload"
 		}
 		inputs = append(inputs, workload.Input{Name: name, Tenant: spec.Tenant, Tree: version.Tree})
 	}
@@ -72,11 +72,24 @@ func (s *State) InputsOf(spec *workload.Spec) (inputs []workload.Input, lack str
 		}
 		tree := earlier.result()
 		if tree == nil {
-			return nil, "the files of job " + pin + " have not reached the store"
+			return nil, "the files of job " + pin + " have not reached the store" + s.whyUnsent(earlier)
 		}
 		inputs = append(inputs, workload.Input{Name: name, Tenant: spec.Tenant, Tree: *tree, Result: true})
 	}
 	return inputs, ""
+}
+
+// whyUnsent names a node that cannot upload a job's folder, in a clause that continues a sentence. It may be empty.
+func (s *State) whyUnsent(j *Job) string {
+	for _, id := range j.FolderNodes {
+		switch n := s.Nodes.At(id); {
+		case n.Silent:
+			return ", as node " + string(id) + " is silent"
+		case !n.Agent.Has(FeatureData):
+			return ", as the agent of node " + string(id) + " is too old to send them; have an admin upgrade it"
+		}
+	}
+	return ""
 }
 
 // AwaitsInputs reports whether a job may start only where its inputs are. A replay has no store, and so no such jobs.

@@ -128,6 +128,7 @@ const (
 	FeatureDiskPressure Feature = Version15 // The log records which nodes are short of disk.
 	FeatureFilling      Feature = Version15 // The log knows which GPUs another scheduler owns and has allocated.
 	FeatureKeptVersions Feature = Version15 // An older version of a data set stays until its place is needed, or a person deletes it.
+	FeatureInputPaths   Feature = Version15 // An input may have a path or be an array, and the log has the size of each cache of inputs.
 	FeaturePoolProofs   Feature = Version15 // A new login of a pool proves itself on one device first.
 	FeatureDeleteFaults Feature = Version15 // The log records that the store's bucket deletes nothing.
 	FeatureStopCauses   Feature = Version15 // A stop records its cause, and a start the bids that it has passed.

@@ -122,7 +122,7 @@ func (s *State) FilesChanges(node workload.NodeID, r workload.FilesReport) *File
 		}
 	}
 	if r.Complete {
-		c.Jobs, c.Shares = append(s.missingFiles(&n, r.Jobs), c.Jobs...), r.Shares
+		c.Jobs, c.Shares = append(s.missingFiles(&n, r.Jobs), c.Jobs...), s.loggableShares(r.Shares)
 	}
 	if r.Complete && s.Has(FeatureDiskPressure) {
 		c.Shortage = r.Shortage
@@ -133,6 +133,18 @@ func (s *State) FilesChanges(node workload.NodeID, r workload.FilesReport) *File
 	}
 	c.Jobs = c.Jobs[:min(len(c.Jobs), maxCountedJobs)]
 	return c
+}
+
+// loggableShares leaves out what an older server cannot read.
+func (s *State) loggableShares(shares []workload.DiskShare) []workload.DiskShare {
+	if s.Has(FeatureInputPaths) {
+		return shares
+	}
+	shares = slices.Clone(shares)
+	for i := range shares {
+		shares[i].Inputs = 0
+	}
+	return shares
 }
 
 // filesChanged passes over small changes of a running job, unless exact is set.
@@ -186,6 +198,9 @@ func (s *State) missingFiles(n *Node, reported []workload.JobFiles) (missing []w
 func similarSizes(a, b int64) bool { return max(a-b, b-a) <= max(a/10, 1<<20) }
 
 func similarShares(a, b workload.DiskShare) bool {
+	if a.Inputs != b.Inputs {
+		return false
+	}
 	sameState := a.Tenant == b.Tenant && a.Limit == b.Limit && a.Full == b.Full && a.NearLimit() == b.NearLimit()
 	return sameState && similarSizes(a.Bytes, b.Bytes) && similarSizes(a.Needed, b.Needed)
 }

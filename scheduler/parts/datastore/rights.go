@@ -36,13 +36,18 @@ func (s *Store) allowed(ctx context.Context, check func(*state.View) error) erro
 	return check(v)
 }
 
+// tenantOrOwn returns the tenant that a request names, or else the caller's only one.
+func tenantOrOwn(ctx context.Context, v *state.View, tenant string) workload.TenantName {
+	if own := rights(ctx, v).SubmitsFor(v.Policy); tenant == "" && len(own) == 1 {
+		return own[0]
+	}
+	return workload.TenantName(cmp.Or(tenant, "default"))
+}
+
 // ownSet names a set that the caller may create, replace or delete. Its rights are those of a job.
 func ownSet(ctx context.Context, v *state.View, tenant, name string) (state.SetName, error) {
 	r := rights(ctx, v)
-	set := state.SetName{Tenant: workload.TenantName(cmp.Or(tenant, "default")), Name: name}
-	if own := r.SubmitsFor(v.Policy); tenant == "" && len(own) == 1 {
-		set.Tenant = own[0]
-	}
+	set := state.SetName{Tenant: tenantOrOwn(ctx, v, tenant), Name: name}
 	if !workload.ValidName(name) {
 		return set, workload.FieldErrorf(workload.Invalid, "name", "%.80q is not a name", name).Hint("%s", nameHint(name))
 	}

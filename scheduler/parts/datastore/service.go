@@ -275,12 +275,7 @@ func (s service) GetPiece(req *sluicev1.PieceRequest, stream sluicev1.Data_GetPi
 	if identity.CallerFrom(ctx).Has(identity.Server) { // It gets only what is here, so that no request runs in a circle.
 		return s.folder.Get(ctx, id.Path(dir), transfer.Chunks(stream.Send))
 	}
-	err = s.allowed(ctx, func(v *state.View) error {
-		if !mayRead(v, callingNode(ctx), dir) {
-			return workload.Errorf(workload.Denied, "no job on this node needs these files")
-		}
-		return nil
-	})
+	err = s.allowed(ctx, func(v *state.View) error { return checkRead(ctx, v, dir) })
 	if err != nil {
 		return err
 	}
