@@ -131,6 +131,7 @@ var ways = map[string][]func(b *border, s *Spec, dir string){
 	},
 	// The agent chooses these paths.
 	"Doors": nil, "Progress": nil, "Orders": nil, "Files": nil, "Access": nil, "Secrets": nil, "Code": nil, "Folder": nil, "Cache": nil, "Inputs": nil, "view": nil,
+	"InputPaths": nil, // They name where an input appears, and nothing of the node.
 	// Images are known by their digest; see TestAnImageStaysWithItsTenant.
 	"Image": nil,
 	"ID":    nil, "SHA256": nil, "User": nil, "UID": nil, "Root": nil, "Profile": nil, "CPUs": nil, "Memory": nil, "Listen": nil, "Tenant": nil, "Mountable": nil,

@@ -8,8 +8,10 @@ import (
 	"github.com/sluice-project/sluice/workload/code"
 )
 
+const codePart = "code"
+
 // CodeDir is where a run gets its own copy of the code, if its job keeps no folder.
-func (r *Runner) CodeDir(id string) string { return filepath.Join(r.WorkDir(id), "code") }
+func (r *Runner) CodeDir(id string) string { return filepath.Join(r.WorkDir(id), codePart) }
 
 // unpackCode gives a run its copy. No workload can reach the work directory yet.
 func (r *Runner) unpackCode(spec Spec, account shim.Reach) error {

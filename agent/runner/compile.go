@@ -38,11 +38,14 @@ func (r *Runner) compile(spec Spec) (shim.Spec, error) {
 	}
 	home, user := account.home, account.name
 	file.Switch, file.UID, file.GID, file.Reach = account.Switch, account.UID, account.GID, account.Reach
+	if len(spec.view.layers) > 0 {
+		file.Reach = withLayerGroup(file.Reach)
+	}
 	file.Reach.Doors = slices.Concat(spec.Doors, []string{r.WorkDir(spec.ID), r.config.Shim[0]})
 	for _, part := range spec.view.parts() {
 		file.Reach.Doors = append(file.Reach.Doors, part.Host)
 	}
-	file.Folder, file.Notice = spec.Folder, spec.Notice+missingGroupNotice(account.Reach, spec.Access.Nodes)
+	file.Folder, file.Notice = spec.Folder, spec.Notice+spec.view.notice+missingGroupNotice(account.Reach, spec.Access.Nodes)
 	if spec.Cache {
 		file.Cache = filepath.Dir(spec.view.cache.Host)
 	}

@@ -56,6 +56,8 @@ type container struct {
 	oci.Container
 	asked []workload.Mount // those of its binds that the job names
 	names []workload.Mount // those that hold its user database
+
+	inputPaths []shim.InputPath
 }
 
 func (r *Runner) container(dir, work string, image oci.Image, spec Spec, file shim.Spec) (c container, err error) {
@@ -88,6 +90,7 @@ func (r *Runner) container(dir, work string, image oci.Image, spec Spec, file sh
 	c.Env = append(c.Env, cuda.Number(spec.Env)...) // it has no others
 	c.Binds, c.asked = binds(spec, file.Reach, work, image.Root)
 	c.Binds = slices.Concat(c.names, c.Binds) // A job's own mount of /etc covers them.
+	c.placeInputs(spec, work)
 	if c.Edits, err = oci.DeviceEdits(image, r.config.Dev, spec.Access, spec.UUIDs); err != nil {
 		return c, err
 	}
@@ -133,7 +136,7 @@ func enclose(program, dir string, c container, config oci.Spec, spec Spec, file 
 	file.Dir, file.Switch = dir, false
 	profile := cmp.Or(spec.Profile, workload.ProfileTraining)
 	file.Isolate = &shim.Isolation{Profile: string(profile), PIDs: true, Mounts: true, Runtime: true, Hide: []string{"/sys/fs/cgroup"},
-		Root: &shim.Overlay{Lower: c.Image.Root, At: c.Root}, Stage: staged, Mountable: spec.Mountable,
+		Root: &shim.Overlay{Lower: c.Image.Root, At: c.Root}, Stage: staged, Mountable: spec.Mountable, InputPaths: c.inputPaths,
 		Files: max(profiles[profile].files, 1<<16), Locked: unlimited}
 	return nil
 }

@@ -52,7 +52,7 @@ func (r *Runner) folderNamed(spec Spec, name string) (Folder, error) {
 	}
 	account, err := r.accountOf(spec)
 	dir := filepath.Join(r.config.Data, foldersDir, fmt.Sprintf("%s.%d.%s", spec.Tenant, account.UID, name))
-	return Folder{Dir: dir, runner: r, tenant: spec.Tenant, reach: account.Reach}, err
+	return Folder{Dir: dir, runner: r, tenant: spec.Tenant, reach: withLayerGroup(account.Reach)}, err
 }
 
 // copyFor is where a copy from another node waits for an attempt's start. Until then, another node of the

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -13,7 +14,9 @@ type folderView struct {
 	work, home, cache workload.Mount
 	inputs            []workload.Mount
 	inputsDir         string
-	serves            bool // The job is a serving replica.
+	layers            []shim.Layer
+	notice            string // It is a line for the job's log.
+	serves            bool   // The job is a serving replica.
 	wholeCache        bool
 }
 

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/runner/delta"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/filetree"
@@ -23,8 +24,8 @@ import (
 // inputsDir lies below Config.Data. Each entry is a closed folder with the input's files in filesPart.
 const (
 	inputsDir = "inputs"
-	filesPart = "files"
-	// sizeFile holds an entry's bytes on disk. Its time is that of the last use.
+	filesPart = delta.FilesDir
+	// sizeFile holds an entry's bytes on disk, with those that it shares. Its time is that of the last use.
 	sizeFile = "size.json"
 )
 
@@ -39,6 +40,7 @@ type inputCache struct {
 	arriving map[workload.InputKey]int64
 	// refused holds the free room for which each refused fetch waits.
 	refused map[workload.InputKey]int64
+	totals  inputTotals
 }
 
 // fetchNeeds returns the least free room with which a refused fetch could begin, or 0.
@@ -56,6 +58,7 @@ type cachedInput struct {
 	key   workload.InputKey
 	bytes int64
 	used  time.Time
+	idle  bool // Only inputsToEvict sets it.
 }
 
 func (r *Runner) inputPath(key workload.InputKey, below ...string) string {
@@ -110,6 +113,12 @@ func (r *Runner) evict(key workload.InputKey, evenWanted bool) bool {
 	return gone
 }
 
+func (r *Runner) evictIdle(keys []workload.InputKey) {
+	for _, key := range keys {
+		r.evict(key, false)
+	}
+}
+
 // TrimInputs removes the entries that no job has used for long, and gives way to the jobs' own files on a tight disk.
 func (r *Runner) TrimInputs(now time.Time) {
 	for _, name := range foldersIn(r.inputPath("")) {
@@ -129,11 +138,8 @@ func (r *Runner) TrimInputs(now time.Time) {
 
 // idleInputBytes sums the entries that no job needs.
 func (r *Runner) idleInputBytes() (bytes int64) {
-	entries := r.inputsByAge()
-	r.inputs.mu.Lock()
-	defer r.inputs.mu.Unlock()
-	for _, e := range entries {
-		if r.inputs.evictable(e.key, false) {
+	for _, e := range r.inputsToEvict("") {
+		if e.idle {
 			bytes += e.bytes
 		}
 	}
@@ -158,30 +164,40 @@ func (d disk) inputRoom() int64 { return d.Free - d.FetchFloor() }
 
 var errNoInputRoom = workload.Errorf(workload.Exhausted, "the node's disk has no room for it")
 
+// arrival is an input on its way into the cache.
+type arrival struct {
+	workload.Input
+	limit workload.DiskLimit
+	// bytes is the room that it needs beside base, the entry whose files it shares. That may be "".
+	bytes int64
+	base  workload.InputKey
+}
+
 // chooseEvictions returns the idle entries that must go for a new one, and books the room. It chooses none in vain.
-func (r *Runner) chooseEvictions(in workload.Input, limit workload.DiskLimit) (victims []workload.InputKey, _ error) {
-	d, entries := r.statDisk(), r.inputsByAge()
+func (r *Runner) chooseEvictions(in arrival) (victims []workload.InputKey, _ error) {
+	d, entries := r.statDisk(), r.inputsToEvict(in.base)
 	c := &r.inputs
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if _, twice := c.arriving[in.Key()]; twice {
-		return nil, workload.Errorf(workload.Unavailable, "another fetch of it has not ended")
-	}
-	lack, held := in.Tree.Bytes-d.inputRoom(), in.Tree.Bytes
+	lack, held := in.bytes-d.inputRoom(), in.bytes
+	alone := true
 	for key, bytes := range c.arriving {
-		lack += bytes
-		entries = append(entries, cachedInput{key: key, bytes: bytes})
+		if key != in.Key() {
+			lack += bytes
+			entries = append(entries, cachedInput{key: key, bytes: bytes})
+			alone = alone && bytes == 0
+		}
 	}
 	for _, e := range entries {
 		if e.key.Tenant() == in.Tenant {
 			held += e.bytes
 		}
 	}
-	share := cmp.Or(limit.On(d.Size), math.MaxInt64)
+	share := cmp.Or(in.limit.On(d.Size), math.MaxInt64)
 	crowded := func() bool { return lack > 0 || len(entries)-len(victims) >= workload.MaxCached }
 	for _, e := range entries {
 		own := e.key.Tenant() == in.Tenant
-		if !c.evictable(e.key, false) || !(crowded() || (own && held > share)) {
+		if !e.idle || !(crowded() || (own && held > share)) {
 			continue
 		}
 		victims = append(victims, e.key)
@@ -194,71 +210,78 @@ func (r *Runner) chooseEvictions(in workload.Input, limit workload.DiskLimit) (v
 	if held > share {
 		return nil, workload.Errorf(workload.Exhausted, "the tenant's inputs on this node would exceed its limits.disk of %s", workload.FormatBytes(share))
 	}
-	if lack > 0 && len(c.arriving) == 0 { // A running fetch counts in full, although a part of it has taken its room.
-		c.refused[in.Key()] = d.Free + lack + in.Tree.Bytes/10 // Files take more than their archive.
+	if lack > 0 && alone { // A running fetch counts in full, although a part of it has taken its room.
+		c.refused[in.Key()] = d.Free + lack + in.bytes/10 // Files take more than their archive.
 	}
 	if crowded() {
 		return nil, errNoInputRoom
 	}
-	c.arriving[in.Key()] = in.Tree.Bytes
+	c.arriving[in.Key()] = in.bytes
 	return victims, nil
 }
 
-// AddInput makes room for an entry, and fills it from the archive that read passes on.
+// AddInput makes room for a result, and fills its entry from the archive that read passes on. The files keep their times.
 func (r *Runner) AddInput(in workload.Input, limit workload.DiskLimit, read func(use func(io.Reader) error) error) error {
+	return r.addEntry(arrival{Input: in, limit: limit, bytes: in.Tree.Bytes}, func(dir *os.Root, victims []workload.InputKey) error {
+		return read(func(archive io.Reader) error {
+			r.evictIdle(victims) // The store answers, so they do not go for nothing.
+			unpacker := filetree.Unpacker{Root: dir, Path: filesPart, Name: ".", ReadOnly: true}
+			archive = &roomReader{Reader: archive, runner: r}
+			return filetree.Pipe(func(w io.Writer) error { return filetree.Select(w, archive, workload.JobDir, workPart, ".") }, unpacker.Unpack)
+		})
+	})
+}
+
+// beginFetch lets one fetch of an entry run, until end is called.
+func (c *inputCache) beginFetch(key workload.InputKey) (end func(), _ error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, twice := c.arriving[key]; twice {
+		return nil, workload.Errorf(workload.Unavailable, "another fetch of it has not ended")
+	}
+	c.arriving[key] = 0
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		delete(c.arriving, key)
+	}, nil
+}
+
+// addEntry books an entry's room, and gives it its name once it is whole and on disk. fill must evict the victims.
+func (r *Runner) addEntry(in arrival, fill func(dir *os.Root, victims []workload.InputKey) error) error {
 	if r.HasInput(in.Key()) {
 		return nil
 	}
-	victims, err := r.chooseEvictions(in, limit)
+	end, err := r.inputs.beginFetch(in.Key())
 	if err != nil {
 		return err
 	}
-	defer func() {
-		r.inputs.mu.Lock()
-		defer r.inputs.mu.Unlock()
-		delete(r.inputs.arriving, in.Key())
-	}()
+	defer end()
+	victims, err := r.chooseEvictions(in)
+	if err != nil {
+		return err
+	}
 	dir := r.inputPath(workload.InputKey(r.stagingPrefix() + rand.Text()))
 	if err := errors.Join(os.MkdirAll(r.inputPath(""), 0o711), os.Mkdir(dir, 0o700)); err != nil {
 		return err
 	}
 	defer removeTree(dir)
-	err = read(func(archive io.Reader) error {
-		for _, key := range victims { // The store answers, so they do not go for nothing.
-			r.evict(key, false)
-		}
-		return r.unpackInput(dir, in, archive)
-	})
-	if err != nil {
-		return err
-	}
-	bytes, _ := r.statDisk().usage(dir)
-	if err := errors.Join(shim.WriteJSON(dir, sizeFile, bytes, false), syncDisk(dir)); err != nil {
-		return err
-	}
-	return os.Rename(dir, r.inputPath(in.Key()))
-}
-
-func (r *Runner) unpackInput(dir string, in workload.Input, archive io.Reader) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	unpacker := filetree.Unpacker{Root: root, Path: filesPart, Name: ".", ReadOnly: true}
-	archive = &roomReader{Reader: archive, runner: r}
-	if in.Result {
-		err = filetree.Pipe(func(w io.Writer) error { return filetree.Select(w, archive, workload.JobDir, workPart, ".") }, unpacker.Unpack)
-	} else {
-		err = unpacker.Unpack(archive)
-	}
-	if err != nil {
+	if err := fill(root, victims); err != nil {
 		return err
 	}
 	if info, err := root.Lstat(filesPart); err != nil || !info.IsDir() { // Root mounts it, so it must be no link.
 		return errors.New("the archive holds no folder")
 	}
-	return nil
+	r.openToLayers(filepath.Join(dir, filesPart))
+	if err := errors.Join(r.statDisk().writeSizes(dir), syncDisk(dir)); err != nil {
+		return err
+	}
+	return os.Rename(dir, r.inputPath(in.Key()))
 }
 
 // roomReader ends a fetch once the disk lacks room. Jobs write meanwhile, and small files take more than their bytes.

@@ -38,7 +38,7 @@ func nameAccount(dir, system string, file shim.Spec, home string) ([]workload.Mo
 	var mounts []workload.Mount
 	for _, db := range []struct{ name, lines string }{
 		{"passwd", name + entry + loginName + entry},
-		{"group", fmt.Sprintf("%s:x:%d:\n", name, file.GID)},
+		{"group", fmt.Sprintf("%s:x:%d:\n%s:x:%d:\n", name, file.GID, layerGroupName, layerGroup)},
 	} {
 		m := workload.Mount{Host: filepath.Join(dir, db.name), Path: "/etc/" + db.name, ReadOnly: true}
 		if err := os.WriteFile(m.Host, append([]byte(db.lines), readDatabase(root, "etc/"+db.name)...), 0o644); err != nil {

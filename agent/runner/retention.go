@@ -134,6 +134,7 @@ func (r *Runner) Prune(now time.Time, jobs ...DiskJob) map[string]Excess {
 	after := r.statDisk()
 	report := count.report(after, plan.totals, r.claims.save(r.config.Data, count.sizes))
 	report.Shortage = r.shortage()
+	report.Shares = r.withInputs(report.Shares)
 	// What others wrote during the measurement still has to count as growth.
 	r.shares.remember(now, d.Free+plan.freed, plan.totals, report)
 	end := jobsToEnd(after, count.held, plan.totals)

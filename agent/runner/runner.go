@@ -130,6 +130,8 @@ type Spec struct {
 	WholeCache bool
 	// Inputs must be in the cache; see AddInput.
 	Inputs []workload.Input
+	// InputPaths holds the paths at which the job also sees them, by name.
+	InputPaths map[string]string
 	// Secrets go to the workload alone, and into no file on a disk.
 	Secrets *shim.Secrets
 
@@ -287,7 +289,7 @@ func (r *Runner) launch(ctx context.Context, dir string, spec Spec, file shim.Sp
 			return Run{}, err
 		}
 	}
-	err := errors.Join(r.unpackCode(spec, file.Reach), spec.view.linkInputs(spec, file.Reach))
+	err := errors.Join(r.unpackCode(spec, file.Reach), spec.view.prepareInputs(spec, file.Reach))
 	if err != nil {
 		return Run{}, err
 	}
@@ -304,6 +306,10 @@ func (r *Runner) launch(ctx context.Context, dir string, spec Spec, file shim.Sp
 	}
 	if err != nil {
 		return Run{}, err
+	}
+	file.Isolate.Layers = spec.view.layers
+	if spec.Image == "" {
+		file.Isolate.InputPaths = spec.view.inputPaths(spec, file.Dir)
 	}
 	if err := r.offerSteps(dir, spec, &file); err != nil {
 		return Run{}, err

@@ -65,6 +65,7 @@ func (fm *Manager) ExamineEnd(e *part.End) {
 	e.Await = func() {
 		e.Ended = fm.blameDisk(suspicion, e.Run, e.Ended)
 		e.SavedNothing = namesCheckpointDir(e.Run) && fm.savedNothing(*e.Run.Train)
+		fm.Runner.RecordLayers(e.ID)
 		e.Wrote = e.Stored.Watch.Changed()
 		fm.reportFilesOf(e.Run, e.Exit)
 	}

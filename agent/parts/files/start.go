@@ -55,7 +55,7 @@ func (fm *Manager) OpenFolder(s *part.Start) error {
 	if digest := order.Spec.Run.Code; digest != "" {
 		spec.Code = fm.codeFolder().Path(digest)
 	}
-	spec.Inputs = order.Inputs
+	spec.Inputs, spec.InputPaths = order.Inputs, order.Spec.Run.InputPaths()
 	spec.Cache = order.Folder || order.Spec.Run.Setup != "" || order.Spec.Serving() != nil
 	spec.WholeCache = order.Keeps(legacy.SharedCache)
 	if order.Folder {

@@ -137,8 +137,14 @@ func (fm *Manager) fetchInput(ctx context.Context, order workload.FetchOrder) er
 		return nil
 	}
 	err := inTurn(ctx, fm.transfers.fetches, func() error {
+		if !order.Result {
+			return fm.Runner.AddSet(ctx, order.Input, order.Disk, fm.dataStore().Getter(order.Tree))
+		}
 		return fm.Runner.AddInput(order.Input, order.Disk, func(use func(io.Reader) error) error { return fm.dataStore().Read(ctx, order.Tree, use) })
 	})
+	if err == nil {
+		fm.stored.stale.Store(true)
+	}
 	select {
 	case fm.transfers.finished <- struct{}{}:
 	default:

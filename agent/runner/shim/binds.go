@@ -5,6 +5,7 @@ package shim
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -37,15 +38,10 @@ func showBinds(list shownPaths, binds []workload.Mount) error {
 		return err
 	}
 	for _, m := range binds {
-		if !Below(m.Path, workload.InputsDir) {
-			continue
-		}
-		err := unix.MountSetattr(unix.AT_FDCWD, m.Path, 0, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
-		if err != nil && err != unix.ENOSYS { // Before Linux 5.12, only their owner and modes protect the files.
-			return fmt.Errorf("make %s read-only: %w", m.Path, err)
-		}
-		if err := os.Chmod(workload.InputsDir, 0o755); err != nil {
-			return err
+		for dir := filepath.Dir(m.Path); Below(dir, workload.InputsDir); dir = filepath.Dir(dir) { // The job may list its inputs.
+			if err := os.Chmod(dir, 0o755); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

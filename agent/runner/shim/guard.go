@@ -76,6 +76,11 @@ func becomeWorkload(dir string) error {
 	if err := spec.Reach.giveWork(dir); err != nil {
 		return err
 	}
+	for _, p := range i.InputPaths {
+		if err := p.show(spec.Reach); err != nil {
+			return fmt.Errorf("the input at %s: %w", p.Path, err)
+		}
+	}
 	// After the secrets, which are a mount in the work folder. The account itself looks into that folder.
 	for _, s := range i.Stage {
 		if err := s.mount(spec.Reach, i.Mountable); err != nil {

@@ -29,6 +29,9 @@ type Isolation struct {
 	Mask    []string `json:"mask,omitempty"` // device nodes that cannot be opened
 	// Binds are paths of the agent's choice that the workload sees at other paths.
 	Binds []workload.Mount `json:"binds,omitempty"`
+	// Layers come before Binds and Stage, which show them. InputPaths show them once more.
+	Layers     []Layer     `json:"layers,omitempty"`
+	InputPaths []InputPath `json:"input_paths,omitempty"`
 	// Front are programs in whose place this one is seen.
 	Front []string `json:"front,omitempty"`
 	Root  *Overlay `json:"root,omitempty"` // of the container that an OCI runtime starts

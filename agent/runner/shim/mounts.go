@@ -24,6 +24,9 @@ func arrangeMounts(i *Isolation, reach Reach, scratch string, uid, gid int) erro
 	if err := unix.Mount("", "/", "", unix.MS_SLAVE|unix.MS_REC, ""); err != nil {
 		return fmt.Errorf("take mounts apart: %w", err)
 	}
+	if err := mountLayers(i.Layers, reach); err != nil {
+		return err
+	}
 	// Everything is opened before anything is covered: the run's own directory
 	// may lie below what is hidden.
 	kept := keep(i, reach)

@@ -29,7 +29,10 @@ func (o Overlay) mount() error {
 			return err
 		}
 	}
+	return unix.Mount("root", o.At, "overlay", unix.MS_NODEV|unix.MS_NOSUID, overlayOptions(o.Lower, upper, work))
+}
+
+func overlayOptions(lower, upper, work string) string {
 	quote := strings.NewReplacer(`\`, `\\`, ":", `\:`, ",", `\,`).Replace
-	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", quote(o.Lower), quote(upper), quote(work))
-	return unix.Mount("root", o.At, "overlay", unix.MS_NODEV|unix.MS_NOSUID, options)
+	return fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", quote(lower), quote(upper), quote(work))
 }
