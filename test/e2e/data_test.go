@@ -30,7 +30,8 @@ func TestDataSetsBelongToTheirTenant(t *testing.T) {
 		t.Errorf("the second upload: got %+v, want a note that it replaces %s", got, first)
 	}
 	for set, want := range map[string]string{first: "first", "texts": "second"} {
-		if got := me.must("", "run", "--data", set, "sh", "-c", "cat $SLUICE_INPUTS/texts/words"); got != want {
+		log := me.must("", "run", "--data", set, "sh", "-c", "cat $SLUICE_INPUTS/texts/words")
+		if got := log[strings.LastIndex(log, "\n")+1:]; got != want { // A node without mounts says so first.
 			t.Errorf("--data %s: got %q, want %q", set, got, want)
 		}
 	}
@@ -44,6 +45,8 @@ func TestDataSetsBelongToTheirTenant(t *testing.T) {
 		"run --gpus 0 true":                         "no job without a GPU",
 		"data upload texts ../set --tenant default": "tenant",
 		"data delete texts --yes --tenant default":  "tenant",
+		"data download texts got --tenant default":  "tenant",
+		"data save mine 1:":                         "there is no job 1",
 		"data delete texts@ --yes":                  "names no version",
 		"data upload large ../large":                "exceed its share",
 		"data upload empty .":                       "holds no data",
@@ -55,6 +58,12 @@ func TestDataSetsBelongToTheirTenant(t *testing.T) {
 	}
 	if got := bob.must("", "data", "list"); strings.Contains(got, "texts") {
 		t.Errorf("got the list %q, want no set of another tenant", got)
+	}
+	me.must("{kind: Tenant, name: blue, limits: {disk: 1MiB}}", "policy", "apply", "--yes", "-f", "-")
+	bob.must("", "data", "upload", "large", "../large")
+	bob.must("", "data", "download", "large", "../got")
+	if got := bob.run("", "run", "-d", "--data", "large", "true"); !strings.Contains(got.err, "limits.disk") {
+		t.Errorf("a set beyond limits.disk: got %+v, want a refusal", got)
 	}
 	me.must("", "data", "delete", first, "--yes")
 	if got := me.must("", "data", "list"); strings.Contains(got, "older") || !strings.Contains(got, "newest") {

@@ -92,6 +92,24 @@ func (c *dataBench) printMemory(label string, clientMiB int64) {
 		c.server.peakMiB("sluice-server")-c.idleServer, c.nodes[0].peakMiB("sluice-agent")-c.idleAgent)
 }
 
+// cacheBytes returns the room that a node's inputs take.
+func (m *host) cacheBytes() (bytes int64) {
+	_, err := fmt.Sscan(m.shell("root", "du -sB1 /var/lib/sluice/agent/inputs"), &bytes)
+	check(m.t, err)
+	return bytes
+}
+
+// printNextVersion runs a job with a set whose earlier version the node has.
+func (c *dataBench) printNextVersion(set, label string, size int64) {
+	node := c.nodes[0]
+	before, _ := node.traffic()
+	held := node.cacheBytes()
+	c.runJobWith(set)
+	after, _ := node.traffic()
+	fmt.Printf("figure: %s: one small file makes the node fetch %.2f %%, and add %.2f %% of disk\n", label,
+		100*float64(after-before)/float64(size), 100*float64(node.cacheBytes()-held)/float64(size))
+}
+
 // TestDataMemory prints the memory for ten times the bytes of TestDataSpeed.
 func TestDataMemory(t *testing.T) {
 	c := startDataBench(t)
@@ -133,6 +151,7 @@ func TestDataSpeed(t *testing.T) {
 		c.onLaptop(upload)
 		_, after = c.laptop.traffic()
 		fmt.Printf("figure: %s: one small file makes the laptop send %.2f %% again\n", set.label, 100*float64(after-before)/float64(set.size*int64(set.count)))
+		c.printNextVersion(set.name, set.label, set.size*int64(set.count))
 
 		// rclone may take far longer, and the comparison is settled by then.
 		limit := max(2*ours, 30)

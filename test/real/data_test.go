@@ -108,9 +108,9 @@ mkdir -p steps raw/rows calm; cp -r /srv/sluice steps; for n in $(seq 50); do se
 	submit("")
 	awaitJob("evaluate", "SUCCEEDED|FAILED|CANCELLED")
 	c.onLaptop(compare)
-	const tryToWrite = `--data ann -- sh -c 'cd $SLUICE_INPUTS; read n <ann/rows/8; echo $n */rows/1; echo >ann/rows/1 || true'`
-	c.onLaptop(run+tryToWrite, "8 ann/rows/1", "Read-only")
-	c.onLaptop(run+"--image "+c.importImage()+" "+tryToWrite, "8 ann/rows/1", "Read-only")
+	const tryToWrite = `--data ann:./data -- sh -c 'read n <data/rows/8; echo own >data/rows/8; read m <$SLUICE_INPUTS/ann/rows/8; echo $n $m'`
+	c.onLaptop(run+tryToWrite, "8 own")
+	c.onLaptop(run+"--image "+c.importImage()+" "+tryToWrite, "8 own")
 	t.Log("the default store has passed")
 
 	weed := startBucket(h)
@@ -144,6 +144,7 @@ mkdir -p steps raw/rows calm; cp -r /srv/sluice steps; for n in $(seq 50); do se
 	// Only the bucket has the results now.
 	c.destroy(c.nodes[1])
 	c.onLaptop(compare)
+	c.onLaptop("sluice data save model train:model.pt; sluice data download model model; cmp calm/model.pt model/model.pt")
 	c.onLaptop("sluice job cp --checkpoint train: saved", "verified")
 	t.Log(c.laptop.shell("member", "sluice job show train; sluice data list 2>&1; sluice data upload raw raw"))
 	check(t, weed.Process.Kill())

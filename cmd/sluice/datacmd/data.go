@@ -13,7 +13,8 @@ import (
 
 // Command returns the command `sluice data`.
 func Command(a *command.App) *cobra.Command {
-	return a.WithClientFlags(command.Noun("data", "Upload, list and delete the data sets that jobs read", uploadCommand(a), listCommand(a), deleteCommand(a)))
+	return a.WithClientFlags(command.Noun("data", "Upload, list and delete the data sets that jobs read",
+		uploadCommand(a), saveCommand(a), downloadCommand(a), listCommand(a), deleteCommand(a)))
 }
 
 // pinnedName is the form that --data takes.

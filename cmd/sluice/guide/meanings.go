@@ -42,7 +42,6 @@ var meanings = map[string]string{
 	"job download":     "sluice job cp JOB: FOLDER",
 	"job attach":       "sluice job logs --follow JOB, or sluice job exec -t JOB",
 	"node logs":        "on the node: journalctl -u sluice-agent",
-	"data download":    "only jobs read a set: sluice run --data NAME",
 	"service rollback": "sluice service apply with the earlier file",
 	"service restart":  "change a variable in its file, then sluice service apply",
 	"policy rollback":  "sluice audit list, then sluice policy revert CHANGE",

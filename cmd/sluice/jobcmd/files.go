@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -121,61 +120,6 @@ func sizeColumn[T any](bytes func(T) int64) output.Column[T] {
 	return output.Column[T]{Name: "size", Header: "SIZE", CSV: "bytes", Num: bytes, Cell: func(it T) string { return workload.FormatBytes(bytes(it)) }}
 }
 
-func deleteFilesCommand(a *command.App) *cobra.Command {
-	req := &sluicev1.DeleteJobFilesRequest{}
-	var wholeArray bool
-	cmd := &cobra.Command{
-		Use:     "delete JOB [PATH...]",
-		Aliases: []string{"rm"},
-		Short:   "Delete some files of a job, or all files of an ended job",
-		Args:    jobAndPaths(math.MaxInt),
-		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
-			paths := args[1:]
-			if req.All == (len(paths) > 0) {
-				return cli.Usagef("give either paths or --all").Hint("sluice job files list %s", output.QuoteArg(args[0]))
-			}
-			if req.All {
-				paths = []string{""}
-			}
-			if !wholeArray {
-				if err := refuseArray(cmd.Context(), c, args[0]); err != nil {
-					return err
-				}
-			}
-			var deleted []*sluicev1.FileEntry
-			err := forEachJob(cmd.Context(), a, c, args[0], "the deletion failed for", func(job, prefix string) error {
-				for _, path := range paths {
-					req.Id, req.Path = job, path
-					list, err := c.DeleteJobFiles(cmd.Context(), req)
-					if err != nil {
-						return err
-					}
-					deleted = append(deleted, prefixPaths(list, prefix)...)
-					if a.HumanReadable() {
-						printDeleted(a, list)
-					}
-				}
-				return nil
-			})
-			if err != nil || (a.HumanReadable() && len(deleted) > 0) {
-				return err
-			}
-			return fileList(a).Show(&a.Printer, deleted)
-		}),
-	}
-	cmd.Flags().BoolVar(&wholeArray, "array", false, "delete in every job of an array")
-	cmd.Flags().BoolVar(&req.All, "all", false, "delete the job's folder and all its local checkpoints")
-	cmd.Flags().StringVar(&req.Node, "node", "", "only the files on this node")
-	cmd.Flags().BoolVar(&req.Checkpoints, "checkpoints", false, "PATH lies in the job's local checkpoint directory")
-	return cmd
-}
-
-func printDeleted(a *command.App, list *sluicev1.FileList) {
-	for _, e := range list.GetEntries() {
-		fmt.Fprintf(a.Out, "deleted %s on %s, %s\n", cli.Clean(e.GetPath()), e.GetNode(), workload.FormatBytes(e.GetBytes()))
-	}
-}
-
 func diskUsageCommand(a *command.App) *cobra.Command {
 	type stored = *sluicev1.StoredFiles
 	list := output.List[stored]{Noun: "jobs with files", Name: stored.GetJob, Columns: []output.Column[stored]{
@@ -218,6 +162,9 @@ func printShares(a *command.App, shares []*sluicev1.DiskShare) {
 			text += " of " + workload.FormatBytes(s.GetLimitBytes())
 		}
 		text += fmt.Sprintf(" (%s in use, %s cache)", workload.FormatBytes(s.GetNeededBytes()), workload.FormatBytes(s.GetCacheBytes()))
+		if s.GetInputsBytes() > 0 {
+			text += ", and " + workload.FormatBytes(s.GetInputsBytes()) + " of cached inputs"
+		}
 		if s.GetFull() {
 			text += "; full, so none of its jobs starts here"
 		}

@@ -54,7 +54,7 @@ type jobReporter struct {
 // reportedState is what the user has been told about one job.
 type reportedState struct {
 	started, ended, lostFiles, warned int32  // These are numbers of attempts.
-	waitsFor                          string // This is a reason's code. Its figures change too often to be news.
+	waitsFor                          string // This is a reason's code. Most figures change too often to be news.
 }
 
 func newJobReporter(a *command.App, log *cli.JobOutput) *jobReporter {
@@ -107,11 +107,24 @@ func (r *jobReporter) reportWait(j *sluicev1.Job, state *reportedState) {
 	code, pulling := j.GetReason().GetCode(), len(j.GetPulls()) > 0
 	overwrites := pulling && r.lines.app.ErrTTY && j.GetSweep() == ""
 	goesAhead := code == "" || code == string(workload.CodeNew) || code == string(workload.CodeJob)
-	if goesAhead || (code == state.waitsFor && !overwrites) {
+	news := code
+	if code == string(workload.CodeDataLocal) { // One code covers a fetch and its failure.
+		news += causeOf(j.GetReason())
+	}
+	if goesAhead || (news == state.waitsFor && !overwrites) {
 		return
 	}
-	state.waitsFor = code
+	state.waitsFor = news
 	r.print(fmt.Sprintf("Job %s waits. %s", jobRef(j), output.DescribeReason(j.GetReason())), overwrites)
+}
+
+func causeOf(reason *sluicev1.Reason) string {
+	for _, f := range reason.GetFigures() {
+		if f.GetName() == string(workload.FigBecause) {
+			return f.GetText()
+		}
+	}
+	return ""
 }
 
 func (r *jobReporter) print(line string, overwrites bool) {

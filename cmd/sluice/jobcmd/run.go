@@ -13,6 +13,7 @@ import (
 	"reflect"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -81,8 +82,9 @@ func RunCommand(a *command.App) *cobra.Command {
 	flags.StringVar(&o.grace, "grace", "", "time that the job gets to save a checkpoint before it is stopped, such as 2m")
 	flags.StringVar(&o.checkpointDir, "checkpoint-dir", training.DefaultCheckpointDir, "directory for checkpoints; a relative path is local to each node")
 	flags.StringVar(&o.from, "from", "", "go on with the files and checkpoints of this earlier job, and this folder's code")
-	flags.StringArrayVar(&o.data, "data", nil, "data set to read in $SLUICE_INPUTS/NAME, as NAME or NAME@VERSION")
-	flags.StringArrayVar(&o.after, "after", nil, "job whose success to wait for, and whose files to read in $SLUICE_INPUTS/NAME")
+	flags.StringArrayVar(&o.data, "data", nil, "data set to read in $SLUICE_INPUTS/NAME, as NAME or NAME@VERSION; NAME:./data puts it there too")
+	flags.StringArrayVar(&o.after, "after", nil,
+		"job or array whose success to wait for, and whose files to read in $SLUICE_INPUTS/NAME or at JOB:./PATH")
 	flags.StringVar(&o.setup, "setup", "", `shell command to run first at each start, such as "pip install -r requirements.txt"`)
 	flags.StringVar(&o.image, "image", "", "container image to run in")
 	flags.StringArrayVar(&o.mounts, "mount", nil, "path of the node to mount in the container: /data, /data:/set or /data:/set:ro")
@@ -112,8 +114,13 @@ func runFolderAsJob(ctx context.Context, a *command.App, argv []string, o runOpt
 	if err != nil {
 		return err
 	}
+	warnOfUnexpandedInputs(a.Err, slices.Concat(argv, o.env))
 	files, err := listSnapshotFiles(ctx, dir, o.include...)
 	if err != nil {
+		return err
+	}
+	files = withoutCovered(a.Err, files, spec.Run)
+	if err := checkSnapshotSize(dir, files); err != nil {
 		return err
 	}
 	fmt.Fprintf(a.Err, "snapshot of %s: %s, %.1f MiB\n", cli.Clean(dir), display.Count(int64(len(files)), "file"), float64(totalFileSize(files))/(1<<20))

@@ -21,7 +21,7 @@ import (
 )
 
 // listSnapshotFiles returns the files below dir that git would not ignore, and those that include names,
-// sorted by name. It refuses a folder beyond the limits of a snapshot.
+// sorted by name.
 func listSnapshotFiles(ctx context.Context, dir string, include ...string) ([]code.File, error) {
 	files, err := listFolder(ctx, dir, "")
 	if err != nil {
@@ -35,13 +35,17 @@ func listSnapshotFiles(ctx context.Context, dir string, include ...string) ([]co
 		files = append(files, more...)
 	}
 	slices.SortFunc(files, func(a, b code.File) int { return cmp.Compare(a.Name, b.Name) })
-	files = slices.CompactFunc(files, func(a, b code.File) bool { return a.Name == b.Name })
+	return slices.CompactFunc(files, func(a, b code.File) bool { return a.Name == b.Name }), nil
+}
+
+// checkSnapshotSize refuses a folder beyond the limits of a snapshot.
+func checkSnapshotSize(dir string, files []code.File) error {
 	if size := totalFileSize(files); size > code.MaxBytes || len(files) > code.MaxFiles {
-		return nil, workload.Errorf(workload.Invalid, "%s holds %s in %s, but the snapshot limit is %s in %d files; the largest parts are %s",
+		return workload.Errorf(workload.Invalid, "%s holds %s in %s, but the snapshot limit is %s in %d files; the largest parts are %s",
 			dir, display.Bytes(size), display.Count(int64(len(files)), "file"), display.Bytes(code.MaxBytes), code.MaxFiles, describeLargestEntries(files)).
 			Hint("list data, weights and environments in .gitignore, and keep them in a directory that the nodes have")
 	}
-	return files, nil
+	return nil
 }
 
 // listIncluded lists the files that a value of --include names.

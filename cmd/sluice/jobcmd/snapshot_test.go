@@ -62,7 +62,10 @@ func TestALargeFolderIsRefusedWithItsLargestPart(t *testing.T) {
 	if err := os.Truncate(filepath.Join(dir, "weights/model.bin"), code.MaxBytes); err != nil {
 		t.Fatal(err)
 	}
-	_, err := listSnapshotFiles(t.Context(), dir)
+	files, err := listSnapshotFiles(t.Context(), dir)
+	if err == nil {
+		err = checkSnapshotSize(dir, files)
+	}
 	if err == nil || workload.KindOf(err) != workload.Invalid || !strings.Contains(err.Error(), "weights") {
 		t.Errorf("error = %v, want one of kind Invalid that names weights", err)
 	}
