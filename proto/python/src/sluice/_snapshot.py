@@ -46,12 +46,15 @@ def _merged(defaults: Mapping[str, Any], keys: Mapping[str, Any]) -> dict[str, A
     return merged
 
 
-def pack(folder: Path, include: Iterable[str]) -> bytes:
+def pack(folder: Path, include: Iterable[str], inputs: Iterable[str] = ()) -> bytes:
     """Returns a tar.gz archive of the files that git would not ignore. Equal files give equal bytes."""
     folder = folder.resolve(strict=True)
     files = set(_unignored(folder))
     for pattern in [include] if isinstance(include, str) else include:
         files.update(_included(folder, pattern))
+    for entry in inputs:
+        if covered := entry.partition(":")[2]:  # The job gets the input there instead.
+            files = {file for file in files if not file.is_relative_to(folder / covered)}
     size = sum(file.lstat().st_size for file in files)
     if size > MAX_BYTES or len(files) > MAX_FILES:
         raise ValueError(

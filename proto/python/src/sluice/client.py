@@ -122,17 +122,20 @@ class Client:
         `include` names ignored files to add. `keys` adds to the job's document, as in
         {"value": {"bid": "2 USD/GPU-h"}}. The job stays on one node if a node has enough GPUs.
         It reads the sets in `data`, and the files of the jobs in `after`, below $SLUICE_INPUTS.
+        "images:./data" also puts one at a path, which the snapshot leaves out.
         """
+        data, after = ([names] if isinstance(names, str) else list(names or ()) for names in (data, after))
+        inputs = [str(entry) for entry in (*data, *after)]
         try:
             document = _snapshot.document(command, Path(folder), gpus, keys or {})
-            archive = _snapshot.pack(Path(folder), include)
+            archive = _snapshot.pack(Path(folder), include, inputs)
         except (ValueError, OSError) as fault:
             raise Error("invalid", str(fault)) from fault
         stored = self._call("code", {"tenant": document.get("tenant", "")}, archive)
         document["run"]["code"] = stored["digest"]
         for key, names in (("data", data), ("results", after)):
             if names:
-                document["run"][key] = [names] if isinstance(names, str) else list(names)
+                document["run"][key] = names
         gang = document["gang"]
         if gang["gpus"] != 1 and "perNode" not in gang and "elastic" not in gang:
             one_node = {**document, "gang": {**gang, "perNode": gang["gpus"]}}
