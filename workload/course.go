@@ -32,6 +32,8 @@ type Course struct {
 	// the nodes that have them, by node rank; it is empty until the job has run.
 	Folder     bool     `json:"folder,omitempty"`
 	FolderFrom []NodeID `json:"folder_from,omitempty"`
+	// JoinFolders has the node begin with the files of all these nodes.
+	JoinFolders bool `json:"join_folders,omitempty"`
 	// InheritsFolder says that those nodes have an earlier job's folder, which gets this job's snapshot.
 	InheritsFolder bool `json:"inherits_folder,omitempty"`
 	// FetchDir has the node copy a whole checkpoint directory.
@@ -67,6 +69,12 @@ func (c Course) FolderHolder(rank int) NodeID {
 	}
 	return c.FolderFrom[0]
 }
+
+// These are the values of Gang.Files.
+const (
+	FilesShared   = "shared"   // Every node resumes with the files of all nodes.
+	FilesSeparate = "separate" // Every node resumes with the files of its rank.
+)
 
 // Resume names one step of one earlier attempt.
 type Resume struct {

@@ -1,6 +1,8 @@
 package workload
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -33,6 +35,12 @@ type Tree struct {
 // Version is the name that people use for the tree's content.
 func (t Tree) Version() string { return t.Content[:min(len(t.Content), VersionDigits)] }
 
+// NodeTree is one node's part of a job's copy.
+type NodeTree struct {
+	Node NodeID `json:"node"`
+	Tree Tree   `json:"tree"`
+}
+
 // Input is a tree that a job reads.
 type Input struct {
 	Name   string     `json:"name"`
@@ -40,6 +48,8 @@ type Input struct {
 	Tree   Tree       `json:"tree"`
 	// Result says that the tree is a job's folder, of which the reader gets the working directory.
 	Result bool `json:"result,omitempty"`
+	// Others has the further parts of a result from several nodes.
+	Others []NodeTree `json:"others,omitempty" since:"15"`
 }
 
 // InputKey names an input in a node's cache. Tenants share no entry.
@@ -47,6 +57,9 @@ type InputKey string
 
 // Key returns the input's name in a cache.
 func (in Input) Key() InputKey {
+	for _, part := range in.Others {
+		in.Tree.Content = fmt.Sprintf("%x", sha256.Sum256([]byte(in.Tree.Content+string(part.Node)+part.Tree.Content)))
+	}
 	if in.Result {
 		return InputKey(string(in.Tenant) + ".result." + in.Tree.Content)
 	}
@@ -65,8 +78,8 @@ type CopyKind string
 // These are the kinds of copies.
 const (
 	CopyCheckpoint CopyKind = "checkpoint" // It is one acknowledged step.
-	CopyFolder     CopyKind = "folder"     // It is the working directory and the home after an attempt.
-	CopyDirectory  CopyKind = "directory"  // It is the whole checkpoint directory after an attempt on one node.
+	CopyFolder     CopyKind = "folder"     // It is the working directory and the home.
+	CopyDirectory  CopyKind = "directory"  // It is the whole checkpoint directory of a job on one node.
 )
 
 // DataOrder is a node's work with the store.
@@ -102,6 +115,15 @@ type CopyOrder struct {
 	Step          int64  `json:"step,omitempty"`
 	// Newest lets the only node that saves copy a later step.
 	Newest bool `json:"newest,omitempty"`
+
+	// Base is the rank's part of the last copy, if it has a manifest. Held lists what that part held back.
+	Base Tree     `json:"base,omitzero"`
+	Held []string `json:"held,omitempty"`
+	// Running asks for the settled files of a running attempt. The nodes of a gang judge them for the real time Began.
+	Running bool    `json:"running,omitempty"`
+	Began   Instant `json:"began,omitempty"`
+	// Rebuilds leaves out the environments, as the job's set-up makes them again.
+	Rebuilds bool `json:"rebuilds,omitempty"`
 }
 
 // CacheReport says which inputs a node has, and which transfers fail. Both lists are sorted.
@@ -130,6 +152,9 @@ type Restore struct {
 	Directory *Tree `json:"directory,omitempty"`
 	// Checkpoint has the parts of Course.Checkpoint. The node's own comes last, as two may use one name.
 	Checkpoint []Tree `json:"checkpoint,omitempty"`
+	// Parts has the folders of all ranks, if the job joins them. With Rewind, the loss of one takes all nodes back to them.
+	Parts  []NodeTree `json:"parts,omitempty"`
+	Rewind bool       `json:"rewind,omitempty"`
 	// Loss says what the folder lacks, or is empty.
 	Loss string `json:"loss,omitempty"`
 }

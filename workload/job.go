@@ -37,6 +37,7 @@ type Gang struct {
 	Memory  int64       `json:"memory,omitempty"`   // bytes per device, at least
 	Site    SiteName    `json:"site,omitempty"`
 	Elastic *Elastic    `json:"elastic,omitempty"`
+	Files   string      `json:"files,omitempty" since:"15"` // FilesShared or FilesSeparate; empty = the cluster's default
 	// Part asks for less than one GPU. The server that takes the job puts models in its place,
 	// so no log holds it.
 	Part PartWish `json:"-"`
@@ -284,6 +285,9 @@ func (s Spec) Validate() []Problem {
 		bad("gang.gpus", "must be at least 1")
 	case g.GPUs > MaxGang:
 		bad("gang.gpus", "must be at most %d", MaxGang)
+	}
+	if g.Files != "" && g.Files != FilesShared && g.Files != FilesSeparate {
+		bad("gang.files", "%q is not one of shared, separate", g.Files)
 	}
 	if g.PerNode < 0 {
 		bad("gang.perNode", "must not be negative")

@@ -32,7 +32,14 @@ func (s *State) InputsInUse() map[workload.InputKey]bool {
 	return used
 }
 
-// MayCopy reports whether no attempt can write to the files of a copy. The node must have a plan.
+// MayCopy reports whether no attempt can write to the files of a copy, or whether the attempt of a running copy still runs
+// undisturbed. A stop may leave a file half-written and closed. The node must have a plan.
 func (s *State) MayCopy(c workload.CopyOrder) bool {
+	if c.Running {
+		return slices.ContainsFunc(s.RunIDs(), func(id RunID) bool {
+			run := s.Runs[id]
+			return run.Train != nil && run.Train.Job == c.Job && run.Train.Attempt == c.Attempt && run.Phase != RunStopping
+		})
+	}
 	return c.Kind == workload.CopyCheckpoint || !slices.ContainsFunc(s.jobOrders(), func(t *workload.TrainOrder) bool { return t.Job == c.Job })
 }

@@ -51,7 +51,7 @@ func filesMove(a workload.Assignment) bool {
 // FolderMoves reports whether a node has to copy the folder that it needs.
 func FolderMoves(t *workload.TrainOrder, node workload.NodeID) bool {
 	holder := t.FolderHolder(slices.Index(training.Nodes(t.Devices), node))
-	return holder != "" && (holder != node || t.InheritsFolder)
+	return holder != "" && (holder != node || t.InheritsFolder || t.JoinFolders)
 }
 
 func attemptOf(a workload.Assignment) workload.AttemptID {

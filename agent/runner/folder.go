@@ -34,6 +34,8 @@ type Folder struct {
 	Dir string
 	// Sparse lets Pack leave out holes, for a reader that knows extended archives.
 	Sparse bool
+	// Wanted chooses what Pack writes, unless it is nil.
+	Wanted func(name string) bool
 
 	runner *Runner
 	tenant workload.TenantName
@@ -158,6 +160,11 @@ var ErrFolderGone = workload.Errorf(workload.NotFound, "the node no longer keeps
 
 // Pack writes the working directory and the home as one archive. A missing folder is a NotFound error.
 func (f Folder) Pack(w io.Writer) error {
+	return f.withPacker(func(packer *filetree.Packer) error { return packer.Pack(w) })
+}
+
+// withPacker calls use as the job's account.
+func (f Folder) withPacker(use func(*filetree.Packer) error) error {
 	defer f.runner.folders.hold(f.Dir)()
 	root, err := os.OpenRoot(f.Dir)
 	if err != nil {
@@ -165,13 +172,16 @@ func (f Folder) Pack(w io.Writer) error {
 	}
 	defer root.Close()
 	grown := &expansion{seen: map[uint64]bool{}}
-	foreign := func(name string) bool { return !strings.Contains(name, "/") && name != workPart && name != homePart }
-	packer := filetree.Packer{Root: root, Path: ".", Name: ".", Skip: foreign, Check: grown.add, Sparse: f.Sparse}
-	return f.reach.As(func() error { return packer.Pack(w) })
+	foreign := func(name string) bool {
+		dir, base := filepath.Split(name)
+		return (dir == "" && name != workPart && name != homePart) || strings.HasPrefix(base, filetree.StagingPrefix)
+	}
+	packer := filetree.Packer{Root: root, Path: ".", Name: ".", Skip: foreign, Check: grown.add, Sparse: f.Sparse, Wanted: f.Wanted}
+	return f.reach.As(func() error { return use(&packer) })
 }
 
-// Receive keeps the archive of another node's Pack for an attempt, durably.
-func (f Folder) Receive(attempt int, archive io.Reader, limit workload.DiskLimit) error {
+// receive keeps the archive of a folder for an attempt, durably. complete adds what the archive leaves out.
+func (f Folder) receive(attempt int, archive io.Reader, limit workload.DiskLimit, complete func(dir string) error) error {
 	err := f.build(f.copyFor(attempt), func(dir string) error {
 		const incoming = "incoming"
 		if err := f.makePart(dir, incoming); err != nil {
@@ -194,7 +204,7 @@ func (f Folder) Receive(attempt int, archive io.Reader, limit workload.DiskLimit
 				return err
 			}
 		}
-		return errors.Join(removeTree(filepath.Join(dir, incoming)), syncDisk(dir))
+		return errors.Join(removeTree(filepath.Join(dir, incoming)), complete(dir), syncDisk(dir))
 	})
 	for earlier := 1; earlier < attempt && err == nil; earlier++ { // Copies for withdrawn attempts would fill the tenant's share.
 		err = discard(f.copyFor(earlier))

@@ -7,24 +7,43 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 
 	"github.com/sluice-project/sluice/workload/filetree"
 )
 
-// Recover moves this node's folder into the copy that is about to replace it, because the copy does not stem from it.
-func (f Folder) Recover(attempt int) error {
+// Recover moves this node's folder into the copy that is about to replace it, if the copy may lack some of its work: because
+// the leader says so, or because the copy is an older one. What the copy has, too, stays out.
+func (f Folder) Recover(attempt int, ordered bool) error {
 	defer f.runner.folders.hold(f.Dir, f.copyFor(attempt))()
-	if !f.HasCopy(attempt) {
+	if !f.HasCopy(attempt) || !(ordered || exists(filepath.Join(f.copyFor(attempt), lossFile))) {
 		return nil
 	}
+	f.removeDuplicates(attempt)
 	name := fmt.Sprintf("recovered-%d", attempt)
 	for _, part := range []string{workPart, homePart} {
+		os.Remove(filepath.Join(f.Dir, part)) // It fails unless nothing is left.
 		err := os.Rename(filepath.Join(f.Dir, part), filepath.Join(f.copyFor(attempt), part, name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
 	return nil
+}
+
+// removeDuplicates removes what an attempt's copy has, and the environments, which work only at their own paths.
+func (f Folder) removeDuplicates(attempt int) {
+	_, copied := readVersions(f.copyFor(attempt))
+	inCopy := copied.ByName()
+	list, _ := f.List() // Without it, all files stay.
+	_ = f.withPacker(func(own *filetree.Packer) error {
+		for _, e := range slices.Backward(list) {
+			if twin := inCopy[e.Name]; e.Rebuilt || (twin != nil && (e.IsCopyOf(*twin) || (!e.IsFile() && e.Unchanged(*twin)))) {
+				own.Root.Remove(e.Name) // A directory with other files stays.
+			}
+		}
+		return nil
+	})
 }
 
 // newCodeDir holds a snapshot within a folder until ReplaceCode has moved its files.

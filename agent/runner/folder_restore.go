@@ -2,24 +2,24 @@ package runner
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 
-	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/filetree"
 	"github.com/sluice-project/sluice/workload/pieces"
 )
 
-// lossFile says what a folder from the store lacks. Pack leaves it out, so it reaches no other node.
-const lossFile = "loss.json"
-
-// Restorer gives an attempt its folder and checkpoint directory from the store.
+// Restorer gives an attempt its folder, and its checkpoint directory from the store.
 type Restorer struct {
 	Order     *workload.TrainOrder
 	Folder    Folder
 	OpenSaves func() (*Saves, error)
-	// Read passes a tree's archive to use.
-	Read func(tree workload.Tree, use func(io.Reader) error) error
+	Node      workload.NodeID
+	// Holder reads the folder on another node, and Stored a part of a copy.
+	Holder func(workload.NodeID) filetree.Source
+	Stored func(workload.NodeTree) filetree.Source
 }
 
 // RestoreLost replaces the files that the leader has given up. A lost node that has returned keeps its newer checkpoints.
@@ -31,7 +31,7 @@ func (r Restorer) RestoreLost() error {
 	if err := r.restoreDirectory(copies.Directory, !r.Order.Recover); err != nil {
 		return err
 	}
-	return r.restoreFolder(copies.Folder, copies.Loss)
+	return r.restoreFolder(copies, copies.Loss)
 }
 
 // RestoreMissing replaces the files that their holder has lost unnoticed. The job would otherwise begin with older
@@ -54,7 +54,7 @@ func (r Restorer) RestoreMissing(holds bool) error {
 	} else if err != nil {
 		return err
 	}
-	err := r.restoreFolder(spare.Folder, loss)
+	err := r.restoreFolder(spare, loss)
 	if isCopyLost(err) { // The start reports the loss.
 		return nil
 	}
@@ -67,16 +67,30 @@ func isCopyLost(err error) bool {
 }
 
 // restoreFolder must follow restoreDirectory, as the folder's copy marks the work as done.
-func (r Restorer) restoreFolder(tree *workload.Tree, loss string) error {
-	attempt := r.Order.Attempt
-	if tree == nil || r.Folder.HasCopy(attempt) {
+func (r Restorer) restoreFolder(copies *workload.Restore, loss string) error {
+	if copies.Folder == nil || r.Folder.HasCopy(r.Order.Attempt) {
 		return nil
 	}
-	err := r.Read(*tree, func(archive io.Reader) error { return r.Folder.Receive(attempt, archive, r.Order.Disk) })
-	if err != nil {
+	from := origin{loss: loss}
+	if err := from.add(r.Stored(workload.NodeTree{Tree: *copies.Folder})); err != nil {
 		return err
 	}
-	return shim.WriteJSON(r.Folder.copyFor(attempt), lossFile, loss, false)
+	for _, part := range copies.Parts {
+		if part.Tree == *copies.Folder {
+			continue
+		}
+		if err := from.add(r.Stored(part)); isCopyLost(err) {
+			from.notice = fmt.Sprintf("sluice: the files of node %s are missing: %v\n", part.Node, err)
+		} else if err != nil {
+			return err
+		}
+	}
+	return r.sync(from)
+}
+
+// Read passes all of a stored tree to use.
+func (r Restorer) Read(tree workload.Tree, use func(io.Reader) error) error {
+	return r.Stored(workload.NodeTree{Tree: tree}).Read(nil, use)
 }
 
 // restoreDirectory fills an empty checkpoint directory. Only the newest copy may overwrite checkpoints.
@@ -94,10 +108,4 @@ func (r Restorer) restoreDirectory(tree *workload.Tree, overwrite bool) error {
 	}
 	room := r.Folder.runner.Room(r.Order.Disk)
 	return r.Read(*tree, func(archive io.Reader) error { return saves.Receive(archive, room) })
-}
-
-// Loss says what the copy that Begin has found lacks. It is empty for a whole one.
-func (f Folder) Loss() (text string) {
-	_ = shim.ReadJSON(f.Dir, lossFile, &text) // Only a copy from the store has the file.
-	return text
 }

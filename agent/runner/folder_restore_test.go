@@ -57,7 +57,7 @@ func TestASpareReplacesOnlyOlderCheckpoints(t *testing.T) {
 		"both copies are behind":          {workload.Restore{Folder: folder, Directory: later, Loss: "attempt 2"}, false, "own"},
 	} {
 		node, file := nodeWithModel(t, "own")
-		node.Order.Spare, node.Read = &tt.spare, read
+		node.Order.Spare, node.Stored = &tt.spare, withoutLists(read)
 		expect.NoError(t, node.RestoreMissing(tt.holds))
 		got, err := os.ReadFile(file)
 		expect.NoError(t, err)
@@ -86,7 +86,7 @@ func TestASpareFolderOutlivesItsCheckpointDirectory(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			node, file := nodeWithModel(t, "own")
 			node.Order.Spare = &workload.Restore{Folder: &folder, Directory: &directory}
-			node.Read = func(tree workload.Tree, use func(io.Reader) error) error {
+			node.Stored = withoutLists(func(tree workload.Tree, use func(io.Reader) error) error {
 				switch {
 				case tree == directory:
 					return use(iotest.ErrReader(tt.directoryErr))
@@ -94,7 +94,7 @@ func TestASpareFolderOutlivesItsCheckpointDirectory(t *testing.T) {
 					return use(iotest.ErrReader(tt.folderErr))
 				}
 				return use(bytes.NewReader(archive.Bytes()))
-			}
+			})
 			if err := node.RestoreMissing(false); (err != nil) != tt.fails {
 				t.Errorf("got %v, want a failure: %t", err, tt.fails)
 			}

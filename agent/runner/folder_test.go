@@ -70,10 +70,10 @@ func TestFolderMovesAndExpires(t *testing.T) {
 	if err := from.Pack(&archive); err != nil {
 		t.Fatal(err)
 	}
-	if err := to.Receive(2, bytes.NewReader(archive.Bytes()), workload.DiskLimit{Bytes: mib / 2}); err == nil || to.HasCopy(2) {
+	if err := receiveWhole(to, 2, bytes.NewReader(archive.Bytes()), workload.DiskLimit{Bytes: mib / 2}); err == nil || to.HasCopy(2) {
 		t.Errorf("got %v, want a copy beyond the limit refused", err)
 	}
-	if err := to.Receive(2, &archive, workload.DiskLimit{}); err != nil {
+	if err := receiveWhole(to, 2, &archive, workload.DiskLimit{}); err != nil {
 		t.Fatal(err)
 	}
 	model := filepath.Join(to.Dir, "home", "model")

@@ -222,7 +222,11 @@ func (r *Runner) chooseEvictions(in arrival) (victims []workload.InputKey, _ err
 
 // AddInput makes room for a result, and fills its entry from the archive that read passes on. The files keep their times.
 func (r *Runner) AddInput(in workload.Input, limit workload.DiskLimit, read func(use func(io.Reader) error) error) error {
-	return r.addEntry(arrival{Input: in, limit: limit, bytes: in.Tree.Bytes}, func(dir *os.Root, victims []workload.InputKey) error {
+	bytes := in.Tree.Bytes
+	for _, part := range in.Others {
+		bytes += part.Tree.Bytes
+	}
+	return r.addEntry(arrival{Input: in, limit: limit, bytes: bytes}, func(dir *os.Root, victims []workload.InputKey) error {
 		return read(func(archive io.Reader) error {
 			r.evictIdle(victims) // The store answers, so they do not go for nothing.
 			unpacker := filetree.Unpacker{Root: dir, Path: filesPart, Name: ".", ReadOnly: true}

@@ -68,7 +68,7 @@ func (s *setSource) get(_ context.Context, id pieces.ID, to *bytes.Buffer) error
 }
 
 func (s *setSource) upload(root *os.Root) workload.Input {
-	packer := filetree.Packer{Root: root, Path: ".", Name: ".", Sparse: true, ContentOnly: true}
+	packer := filetree.Set{Path: root.Name()}
 	id, err := pieces.Write(s.t.Context(), func(_ context.Context, digest pieces.Digest, data []byte) (pieces.ID, error) {
 		s.stored.Store(pieces.ID{Digest: digest}, bytes.Clone(data))
 		return pieces.ID{Digest: digest}, nil

@@ -107,6 +107,10 @@ func (r *Runner) Prune(now time.Time, jobs ...DiskJob) map[string]Excess {
 		d = r.statDisk()
 		count, plan = survey()
 	}
+	if r.thinFolders(d, count.held) {
+		d = r.statDisk()
+		count, plan = survey()
+	}
 	for _, run := range plan.files {
 		r.RemoveFiles(run.id)
 		run.rewrite(r.Dir(run.id))

@@ -15,6 +15,10 @@ import (
 // Pack writes the whole folder as an archive. It leaves out the epochs of other jobs, and all records, so that the
 // copy's epochs belong to the job that receives them.
 func (s *Saves) Pack(w io.Writer) error {
+	return s.withPacker(func(packer *filetree.Packer) error { return packer.Pack(w) })
+}
+
+func (s *Saves) withPacker(use func(*filetree.Packer) error) error {
 	skip := func(name string) bool {
 		if epoch, isRecord := strings.CutSuffix(name, recordSuffix); isRecord {
 			return training.IsEpochDir(strings.TrimPrefix(epoch, "."))
@@ -24,7 +28,7 @@ func (s *Saves) Pack(w io.Writer) error {
 	return s.inRoot(func(root *os.Root) error {
 		grown := &expansion{seen: map[uint64]bool{}}
 		packer := filetree.Packer{Root: root, Path: ".", Name: ".", Skip: skip, Check: grown.add, Sparse: true}
-		return packer.Pack(w)
+		return use(&packer)
 	})
 }
 

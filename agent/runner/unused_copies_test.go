@@ -17,7 +17,7 @@ func TestANewCopyReplacesThoseOfEarlierAttempts(t *testing.T) {
 	folder, err := storeJobs(t, 1).FolderOf(Spec{Tenant: "red"}, 1)
 	for _, attempt := range []int{2, 3} {
 		var archive bytes.Buffer
-		if err := errors.Join(err, folder.Pack(&archive), folder.Receive(attempt, &archive, workload.DiskLimit{})); err != nil {
+		if err := errors.Join(err, folder.Pack(&archive), receiveWhole(folder, attempt, &archive, workload.DiskLimit{})); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -17,6 +19,7 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/filetree"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // Copied describes a copy that has arrived whole.
@@ -29,6 +32,10 @@ type Copied struct {
 	Changed, Skipped []string
 	// Kept lists the files of this machine that stayed, because the job has only another version of its input.
 	Kept []string
+	// Reused counts the bytes that this machine had already.
+	Reused int64
+	// Open lists some files that the job had not finished. Spared lists this machine's files that stayed for that reason.
+	Open, Spared []string
 	// Differing lists some files that differ between the job's nodes, and so lie in a folder node-NAME.
 	Differing []string
 	// Renamed is one of the names that were changed because Windows forbids them.
@@ -45,8 +52,15 @@ type Progress func(done, total int64)
 func (c *Client) CopyFromJob(ctx context.Context, req *sluicev1.ReadJobFilesRequest, destination string, progress Progress) (Copied, error) {
 	req = proto.CloneOf(req)
 	req.Extended = true
+	var earlier int64
 	for try := 1; ; try++ {
 		copied, err := c.download(ctx, req, destination, progress)
+		copied.Bytes += earlier
+		copied.Reused = max(copied.Reused-earlier, 0)
+		if err == nil && len(copied.Spared) > 0 && try < downloadTries && pace.Sleep(ctx, savePause) {
+			earlier = copied.Bytes
+			continue
+		}
 		if !errors.As(err, new(connectionLost)) || try == downloadTries {
 			return copied, err
 		}
@@ -58,6 +72,9 @@ func (c *Client) CopyFromJob(ctx context.Context, req *sluicev1.ReadJobFilesRequ
 
 // downloadTries bounds how often a download begins.
 const downloadTries = 3
+
+// savePause gives a job time to finish a file.
+const savePause = 2500 * time.Millisecond
 
 // connectionLost is the error of a download that has broken off without a word from the server.
 type connectionLost struct{ error }
@@ -71,40 +88,84 @@ func downloadError(err error) error {
 	return wire.FromStatus(err)
 }
 
-func (c *Client) download(ctx context.Context, req *sluicev1.ReadJobFilesRequest, destination string, progress Progress) (Copied, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var stream sluicev1.Operator_ReadJobFilesClient
-	var last *sluicev1.ReadJobFilesResponse
+// jobAnswer is the stream of an archive or a list.
+type jobAnswer struct {
+	stream sluicev1.Operator_ReadJobFilesClient
+	last   *sluicev1.ReadJobFilesResponse
+}
+
+// readJobFiles returns once the server has found the path.
+func (c *Client) readJobFiles(ctx context.Context, req *sluicev1.ReadJobFilesRequest) (*jobAnswer, error) {
+	a := &jobAnswer{}
 	err := c.Try(ctx, func(s Services) (err error) {
-		if stream, err = s.ReadJobFiles(ctx, req); err == nil {
-			last, err = stream.Recv()
+		if a.stream, err = s.ReadJobFiles(ctx, req); err == nil {
+			a.last, err = a.stream.Recv()
 		}
 		return err
 	})
-	if err != nil {
-		return Copied{}, err
+	return a, err
+}
+
+func (a *jobAnswer) next() (piece, digest []byte, err error) {
+	if a.last, err = a.stream.Recv(); err != nil && err != io.EOF {
+		err = downloadError(err)
+	}
+	return a.last.GetData(), a.last.GetSha256(), err
+}
+
+// compare finds the job's files that a destination has. After an error all files travel, or the copy itself reports it.
+func (c *Client) compare(ctx context.Context, req *sluicev1.ReadJobFilesRequest, destination string, unpacker *filetree.Unpacker) filetree.Have {
+	if _, err := os.Stat(destination); err != nil {
+		return nil
 	}
 	root, name, err := openDestination(destination)
 	if err != nil {
-		return Copied{}, workload.Errorf(workload.Invalid, "%w", err)
+		return nil
 	}
 	defer root.Close()
-	total := last.GetTotalBytes()
-	unpacker := filetree.Unpacker{Root: root, Path: name, LocalLinks: true, Progress: func(done int64) { progress(done, max(done, total)) }}
-	unpacker.KeepEdits, unpacker.WindowsNames = !req.GetCheckpoint(), runtime.GOOS == "windows"
+	if _, err := root.Lstat(cmp.Or(unpacker.Name, ".")); err != nil && name == "." {
+		return nil
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	req = proto.CloneOf(req)
+	req.List, req.Have = true, nil
+	answer, err := c.readJobFiles(ctx, req)
+	if err != nil {
+		return nil
+	}
+	list, _ := filetree.ReadList(filetree.Receive(answer.next))
+	unpacker.Root, unpacker.Path = root, name
+	return unpacker.Compare(list)
+}
+
+func (c *Client) download(ctx context.Context, req *sluicev1.ReadJobFilesRequest, destination string, progress Progress) (Copied, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	unpacker := &filetree.Unpacker{LocalLinks: true, KeepEdits: !req.GetCheckpoint(), WindowsNames: runtime.GOOS == "windows"}
 	if req.GetPath() != "" || !req.GetCheckpoint() { // Only the server knows a checkpoint's name.
 		unpacker.Name = filetree.NameOf(req.GetPath())
 	}
+	req.Have = c.compare(ctx, req, destination, unpacker).Bytes()
+	answer, err := c.readJobFiles(ctx, req)
+	if err != nil {
+		return Copied{}, err
+	}
+	if unpacker.Root, unpacker.Path, err = openDestination(destination); err != nil {
+		return Copied{}, workload.Errorf(workload.Invalid, "%w", err)
+	}
+	defer unpacker.Root.Close()
+	total := answer.last.GetTotalBytes() - unpacker.Reused()
+	unpacker.Progress = func(done int64) { progress(done, max(done, total)) }
 	err = unpacker.Unpack(filetree.Receive(func() (piece, digest []byte, err error) {
-		if last, err = stream.Recv(); err != nil && err != io.EOF {
-			err = downloadError(err)
-		}
-		return last.GetData(), last.GetSha256(), err
+		piece, digest, err = answer.next()
+		unpacker.Changed = answer.last.GetChanged()
+		return piece, digest, err
 	}))
-	target := filepath.Join(root.Name(), filepath.FromSlash(unpacker.Target))
-	return Copied{Bytes: unpacker.Bytes, Target: target, Changed: last.GetChanged(), Skipped: unpacker.Skipped,
-		Kept: unpacker.Kept, Differing: last.GetDiffering(), Renamed: unpacker.Renamed}, copyError(err)
+	target := filepath.Join(unpacker.Root.Name(), filepath.FromSlash(unpacker.Target))
+	return Copied{Bytes: unpacker.Bytes, Target: target, Changed: unpacker.Changed, Skipped: unpacker.Skipped, Kept: unpacker.Kept,
+		Differing: answer.last.GetDiffering(), Renamed: unpacker.Renamed, Reused: unpacker.Reused(), Open: unpacker.Open,
+		Spared: unpacker.Spared}, copyError(err)
 }
 
 // openDestination opens a destination that is a folder, or else its parent. It makes missing folders.

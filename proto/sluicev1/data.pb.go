@@ -1132,6 +1132,7 @@ type FinishUploadRequest struct {
 	Manifest      string                 `protobuf:"bytes,3,opt,name=manifest,proto3" json:"manifest,omitempty"` // the digest of this upload's piece that lists the others; empty if a node no longer has the files
 	Step          int64                  `protobuf:"varint,4,opt,name=step,proto3" json:"step,omitempty"`        // of a checkpoint
 	Path          string                 `protobuf:"bytes,5,opt,name=path,proto3" json:"path,omitempty"`         // of a checkpoint that has only one
+	Saves         []*SaveState           `protobuf:"bytes,16,rep,name=saves,proto3" json:"saves,omitempty"`      // of a running job
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1201,6 +1202,82 @@ func (x *FinishUploadRequest) GetPath() string {
 	return ""
 }
 
+func (x *FinishUploadRequest) GetSaves() []*SaveState {
+	if x != nil {
+		return x.Saves
+	}
+	return nil
+}
+
+// SaveState says how a node's part of a copy treats a file or a checkpoint folder.
+type SaveState struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Series        string                 `protobuf:"bytes,2,opt,name=series,proto3" json:"series,omitempty"`  // the path without the numbers in its last name
+	Held          bool                   `protobuf:"varint,3,opt,name=held,proto3" json:"held,omitempty"`     // the job still writes it; otherwise it is the newest folder of its series
+	Recent        bool                   `protobuf:"varint,4,opt,name=recent,proto3" json:"recent,omitempty"` // it changed in the last minute
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SaveState) Reset() {
+	*x = SaveState{}
+	mi := &file_sluice_v1_data_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SaveState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SaveState) ProtoMessage() {}
+
+func (x *SaveState) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_data_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SaveState.ProtoReflect.Descriptor instead.
+func (*SaveState) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *SaveState) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *SaveState) GetSeries() string {
+	if x != nil {
+		return x.Series
+	}
+	return ""
+}
+
+func (x *SaveState) GetHeld() bool {
+	if x != nil {
+		return x.Held
+	}
+	return false
+}
+
+func (x *SaveState) GetRecent() bool {
+	if x != nil {
+		return x.Recent
+	}
+	return false
+}
+
 type ReportCacheRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cached        []string               `protobuf:"bytes,1,rep,name=cached,proto3" json:"cached,omitempty"`
@@ -1211,7 +1288,7 @@ type ReportCacheRequest struct {
 
 func (x *ReportCacheRequest) Reset() {
 	*x = ReportCacheRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[18]
+	mi := &file_sluice_v1_data_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1223,7 +1300,7 @@ func (x *ReportCacheRequest) String() string {
 func (*ReportCacheRequest) ProtoMessage() {}
 
 func (x *ReportCacheRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[18]
+	mi := &file_sluice_v1_data_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1236,7 +1313,7 @@ func (x *ReportCacheRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCacheRequest.ProtoReflect.Descriptor instead.
 func (*ReportCacheRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ReportCacheRequest) GetCached() []string {
@@ -1265,7 +1342,7 @@ type TransferFault struct {
 
 func (x *TransferFault) Reset() {
 	*x = TransferFault{}
-	mi := &file_sluice_v1_data_proto_msgTypes[19]
+	mi := &file_sluice_v1_data_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1277,7 +1354,7 @@ func (x *TransferFault) String() string {
 func (*TransferFault) ProtoMessage() {}
 
 func (x *TransferFault) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[19]
+	mi := &file_sluice_v1_data_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1290,7 +1367,7 @@ func (x *TransferFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferFault.ProtoReflect.Descriptor instead.
 func (*TransferFault) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TransferFault) GetDir() string {
@@ -1329,7 +1406,7 @@ type ReportCacheResponse struct {
 
 func (x *ReportCacheResponse) Reset() {
 	*x = ReportCacheResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[20]
+	mi := &file_sluice_v1_data_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1418,7 @@ func (x *ReportCacheResponse) String() string {
 func (*ReportCacheResponse) ProtoMessage() {}
 
 func (x *ReportCacheResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[20]
+	mi := &file_sluice_v1_data_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1431,7 @@ func (x *ReportCacheResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCacheResponse.ProtoReflect.Descriptor instead.
 func (*ReportCacheResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{21}
 }
 
 // A whole copy of a job's files in the store.
@@ -1365,13 +1442,15 @@ type SafeCopy struct {
 	Step          int64                  `protobuf:"varint,3,opt,name=step,proto3" json:"step,omitempty"` // of a checkpoint
 	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	CopiedMs      int64                  `protobuf:"varint,5,opt,name=copied_ms,json=copiedMs,proto3" json:"copied_ms,omitempty"`
+	Running       bool                   `protobuf:"varint,6,opt,name=running,proto3" json:"running,omitempty"` // the attempt still ran, so the copy has only the files that had settled
+	Held          []string               `protobuf:"bytes,7,rep,name=held,proto3" json:"held,omitempty"`        // some paths that had not
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SafeCopy) Reset() {
 	*x = SafeCopy{}
-	mi := &file_sluice_v1_data_proto_msgTypes[21]
+	mi := &file_sluice_v1_data_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1383,7 +1462,7 @@ func (x *SafeCopy) String() string {
 func (*SafeCopy) ProtoMessage() {}
 
 func (x *SafeCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[21]
+	mi := &file_sluice_v1_data_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1396,7 +1475,7 @@ func (x *SafeCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SafeCopy.ProtoReflect.Descriptor instead.
 func (*SafeCopy) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SafeCopy) GetKind() string {
@@ -1432,6 +1511,20 @@ func (x *SafeCopy) GetCopiedMs() int64 {
 		return x.CopiedMs
 	}
 	return 0
+}
+
+func (x *SafeCopy) GetRunning() bool {
+	if x != nil {
+		return x.Running
+	}
+	return false
+}
+
+func (x *SafeCopy) GetHeld() []string {
+	if x != nil {
+		return x.Held
+	}
+	return nil
 }
 
 var File_sluice_v1_data_proto protoreflect.FileDescriptor
@@ -1529,13 +1622,19 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"\x05piece\x18\x01 \x01(\v2\x17.sluice.v1.PieceRequestR\x05piece\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +
 	"\x03url\x18\x03 \x01(\tR\x03url\"\x12\n" +
-	"\x10PutPieceResponse\"\x83\x01\n" +
+	"\x10PutPieceResponse\"\xaf\x01\n" +
 	"\x13FinishUploadRequest\x12\x10\n" +
 	"\x03dir\x18\x01 \x01(\tR\x03dir\x12\x16\n" +
 	"\x06upload\x18\x02 \x01(\x04R\x06upload\x12\x1a\n" +
 	"\bmanifest\x18\x03 \x01(\tR\bmanifest\x12\x12\n" +
 	"\x04step\x18\x04 \x01(\x03R\x04step\x12\x12\n" +
-	"\x04path\x18\x05 \x01(\tR\x04path\"^\n" +
+	"\x04path\x18\x05 \x01(\tR\x04path\x12*\n" +
+	"\x05saves\x18\x10 \x03(\v2\x14.sluice.v1.SaveStateR\x05saves\"c\n" +
+	"\tSaveState\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x16\n" +
+	"\x06series\x18\x02 \x01(\tR\x06series\x12\x12\n" +
+	"\x04held\x18\x03 \x01(\bR\x04held\x12\x16\n" +
+	"\x06recent\x18\x04 \x01(\bR\x06recent\"^\n" +
 	"\x12ReportCacheRequest\x12\x16\n" +
 	"\x06cached\x18\x01 \x03(\tR\x06cached\x120\n" +
 	"\x06faults\x18\x02 \x03(\v2\x18.sluice.v1.TransferFaultR\x06faults\"g\n" +
@@ -1544,13 +1643,15 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"\x06upload\x18\x02 \x01(\x04R\x06upload\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x18\n" +
 	"\adamaged\x18\x04 \x01(\bR\adamaged\"\x15\n" +
-	"\x13ReportCacheResponse\"\x7f\n" +
+	"\x13ReportCacheResponse\"\xad\x01\n" +
 	"\bSafeCopy\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x05R\aattempt\x12\x12\n" +
 	"\x04step\x18\x03 \x01(\x03R\x04step\x12\x14\n" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x1b\n" +
-	"\tcopied_ms\x18\x05 \x01(\x03R\bcopiedMs2\x8a\x06\n" +
+	"\tcopied_ms\x18\x05 \x01(\x03R\bcopiedMs\x12\x18\n" +
+	"\arunning\x18\x06 \x01(\bR\arunning\x12\x12\n" +
+	"\x04held\x18\a \x03(\tR\x04held2\x8a\x06\n" +
 	"\x04Data\x12O\n" +
 	"\fListDataSets\x12\x1e.sluice.v1.ListDataSetsRequest\x1a\x1f.sluice.v1.ListDataSetsResponse\x12D\n" +
 	"\rDeleteDataSet\x12\x1f.sluice.v1.DeleteDataSetRequest\x1a\x12.sluice.v1.DataSet\x12L\n" +
@@ -1578,7 +1679,7 @@ func file_sluice_v1_data_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_data_proto_rawDescData
 }
 
-var file_sluice_v1_data_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_sluice_v1_data_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_sluice_v1_data_proto_goTypes = []any{
 	(*DataSet)(nil),              // 0: sluice.v1.DataSet
 	(*ListDataSetsRequest)(nil),  // 1: sluice.v1.ListDataSetsRequest
@@ -1598,10 +1699,11 @@ var file_sluice_v1_data_proto_goTypes = []any{
 	(*PieceChunk)(nil),           // 15: sluice.v1.PieceChunk
 	(*PutPieceResponse)(nil),     // 16: sluice.v1.PutPieceResponse
 	(*FinishUploadRequest)(nil),  // 17: sluice.v1.FinishUploadRequest
-	(*ReportCacheRequest)(nil),   // 18: sluice.v1.ReportCacheRequest
-	(*TransferFault)(nil),        // 19: sluice.v1.TransferFault
-	(*ReportCacheResponse)(nil),  // 20: sluice.v1.ReportCacheResponse
-	(*SafeCopy)(nil),             // 21: sluice.v1.SafeCopy
+	(*SaveState)(nil),            // 18: sluice.v1.SaveState
+	(*ReportCacheRequest)(nil),   // 19: sluice.v1.ReportCacheRequest
+	(*TransferFault)(nil),        // 20: sluice.v1.TransferFault
+	(*ReportCacheResponse)(nil),  // 21: sluice.v1.ReportCacheResponse
+	(*SafeCopy)(nil),             // 22: sluice.v1.SafeCopy
 }
 var file_sluice_v1_data_proto_depIdxs = []int32{
 	0,  // 0: sluice.v1.ListDataSetsResponse.sets:type_name -> sluice.v1.DataSet
@@ -1609,34 +1711,35 @@ var file_sluice_v1_data_proto_depIdxs = []int32{
 	0,  // 2: sluice.v1.DataSetLocation.set:type_name -> sluice.v1.DataSet
 	0,  // 3: sluice.v1.SaveDataSetResponse.set:type_name -> sluice.v1.DataSet
 	13, // 4: sluice.v1.PieceChunk.piece:type_name -> sluice.v1.PieceRequest
-	19, // 5: sluice.v1.ReportCacheRequest.faults:type_name -> sluice.v1.TransferFault
-	1,  // 6: sluice.v1.Data.ListDataSets:input_type -> sluice.v1.ListDataSetsRequest
-	4,  // 7: sluice.v1.Data.DeleteDataSet:input_type -> sluice.v1.DeleteDataSetRequest
-	5,  // 8: sluice.v1.Data.LocateDataSet:input_type -> sluice.v1.LocateDataSetRequest
-	9,  // 9: sluice.v1.Data.OpenUpload:input_type -> sluice.v1.OpenUploadRequest
-	13, // 10: sluice.v1.Data.LinkPiece:input_type -> sluice.v1.PieceRequest
-	17, // 11: sluice.v1.Data.FinishUpload:input_type -> sluice.v1.FinishUploadRequest
-	15, // 12: sluice.v1.Data.PutPiece:input_type -> sluice.v1.PieceChunk
-	13, // 13: sluice.v1.Data.GetPiece:input_type -> sluice.v1.PieceRequest
-	13, // 14: sluice.v1.Data.ListPieces:input_type -> sluice.v1.PieceRequest
-	11, // 15: sluice.v1.Data.CheckRoom:input_type -> sluice.v1.CheckRoomRequest
-	18, // 16: sluice.v1.Data.ReportCache:input_type -> sluice.v1.ReportCacheRequest
-	2,  // 17: sluice.v1.Data.ListDataSets:output_type -> sluice.v1.ListDataSetsResponse
-	0,  // 18: sluice.v1.Data.DeleteDataSet:output_type -> sluice.v1.DataSet
-	6,  // 19: sluice.v1.Data.LocateDataSet:output_type -> sluice.v1.DataSetLocation
-	10, // 20: sluice.v1.Data.OpenUpload:output_type -> sluice.v1.OpenUploadResponse
-	14, // 21: sluice.v1.Data.LinkPiece:output_type -> sluice.v1.PieceLink
-	0,  // 22: sluice.v1.Data.FinishUpload:output_type -> sluice.v1.DataSet
-	16, // 23: sluice.v1.Data.PutPiece:output_type -> sluice.v1.PutPieceResponse
-	15, // 24: sluice.v1.Data.GetPiece:output_type -> sluice.v1.PieceChunk
-	15, // 25: sluice.v1.Data.ListPieces:output_type -> sluice.v1.PieceChunk
-	12, // 26: sluice.v1.Data.CheckRoom:output_type -> sluice.v1.CheckRoomResponse
-	20, // 27: sluice.v1.Data.ReportCache:output_type -> sluice.v1.ReportCacheResponse
-	17, // [17:28] is the sub-list for method output_type
-	6,  // [6:17] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	18, // 5: sluice.v1.FinishUploadRequest.saves:type_name -> sluice.v1.SaveState
+	20, // 6: sluice.v1.ReportCacheRequest.faults:type_name -> sluice.v1.TransferFault
+	1,  // 7: sluice.v1.Data.ListDataSets:input_type -> sluice.v1.ListDataSetsRequest
+	4,  // 8: sluice.v1.Data.DeleteDataSet:input_type -> sluice.v1.DeleteDataSetRequest
+	5,  // 9: sluice.v1.Data.LocateDataSet:input_type -> sluice.v1.LocateDataSetRequest
+	9,  // 10: sluice.v1.Data.OpenUpload:input_type -> sluice.v1.OpenUploadRequest
+	13, // 11: sluice.v1.Data.LinkPiece:input_type -> sluice.v1.PieceRequest
+	17, // 12: sluice.v1.Data.FinishUpload:input_type -> sluice.v1.FinishUploadRequest
+	15, // 13: sluice.v1.Data.PutPiece:input_type -> sluice.v1.PieceChunk
+	13, // 14: sluice.v1.Data.GetPiece:input_type -> sluice.v1.PieceRequest
+	13, // 15: sluice.v1.Data.ListPieces:input_type -> sluice.v1.PieceRequest
+	11, // 16: sluice.v1.Data.CheckRoom:input_type -> sluice.v1.CheckRoomRequest
+	19, // 17: sluice.v1.Data.ReportCache:input_type -> sluice.v1.ReportCacheRequest
+	2,  // 18: sluice.v1.Data.ListDataSets:output_type -> sluice.v1.ListDataSetsResponse
+	0,  // 19: sluice.v1.Data.DeleteDataSet:output_type -> sluice.v1.DataSet
+	6,  // 20: sluice.v1.Data.LocateDataSet:output_type -> sluice.v1.DataSetLocation
+	10, // 21: sluice.v1.Data.OpenUpload:output_type -> sluice.v1.OpenUploadResponse
+	14, // 22: sluice.v1.Data.LinkPiece:output_type -> sluice.v1.PieceLink
+	0,  // 23: sluice.v1.Data.FinishUpload:output_type -> sluice.v1.DataSet
+	16, // 24: sluice.v1.Data.PutPiece:output_type -> sluice.v1.PutPieceResponse
+	15, // 25: sluice.v1.Data.GetPiece:output_type -> sluice.v1.PieceChunk
+	15, // 26: sluice.v1.Data.ListPieces:output_type -> sluice.v1.PieceChunk
+	12, // 27: sluice.v1.Data.CheckRoom:output_type -> sluice.v1.CheckRoomResponse
+	21, // 28: sluice.v1.Data.ReportCache:output_type -> sluice.v1.ReportCacheResponse
+	18, // [18:29] is the sub-list for method output_type
+	7,  // [7:18] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_data_proto_init() }
@@ -1650,7 +1753,7 @@ func file_sluice_v1_data_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_data_proto_rawDesc), len(file_sluice_v1_data_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   22,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

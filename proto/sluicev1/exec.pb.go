@@ -243,7 +243,9 @@ type CheckpointRead struct {
 	Holder   string                 `protobuf:"bytes,4,opt,name=holder,proto3" json:"holder,omitempty"`                        // the node that is asked
 	Paths    []string               `protobuf:"bytes,5,rep,name=paths,proto3" json:"paths,omitempty"`                          // below the epoch's directory
 	Skip     []string               `protobuf:"bytes,6,rep,name=skip,proto3" json:"skip,omitempty"`                            // files that the reader has
-	Folder   bool                   `protobuf:"varint,130,opt,name=folder,proto3" json:"folder,omitempty"`                     // asks for the job's folder instead; the server chooses the holder
+	Folder   bool                   `protobuf:"varint,130,opt,name=folder,proto3" json:"folder,omitempty"`                     // asks for the job's folder instead; without holder, for that of the reader's rank
+	List     bool                   `protobuf:"varint,142,opt,name=list,proto3" json:"list,omitempty"`                         // with folder: as in ReadJobFilesRequest
+	Want     []byte                 `protobuf:"bytes,143,opt,name=want,proto3" json:"want,omitempty"`                          // with folder: digests of the names to send; empty = all
 	WholeDir bool                   `protobuf:"varint,136,opt,name=whole_dir,json=wholeDir,proto3" json:"whole_dir,omitempty"` // with folder: asks for all of the checkpoint directory
 	Extended bool                   `protobuf:"varint,141,opt,name=extended,proto3" json:"extended,omitempty"`                 // as in ReadJobFilesRequest
 	// The server fills in the rest from the job.
@@ -336,6 +338,20 @@ func (x *CheckpointRead) GetFolder() bool {
 	return false
 }
 
+func (x *CheckpointRead) GetList() bool {
+	if x != nil {
+		return x.List
+	}
+	return false
+}
+
+func (x *CheckpointRead) GetWant() []byte {
+	if x != nil {
+		return x.Want
+	}
+	return nil
+}
+
 func (x *CheckpointRead) GetWholeDir() bool {
 	if x != nil {
 		return x.WholeDir
@@ -410,6 +426,9 @@ type JobFiles struct {
 	Extended      bool     `protobuf:"varint,21,opt,name=extended,proto3" json:"extended,omitempty"` // as in ReadJobFilesRequest
 	Snapshot      bool     `protobuf:"varint,22,opt,name=snapshot,proto3" json:"snapshot,omitempty"` // the job has run.code
 	Groups        []string `protobuf:"bytes,110,rep,name=groups,proto3" json:"groups,omitempty"`     // the account's supplementary groups
+	List          bool     `protobuf:"varint,23,opt,name=list,proto3" json:"list,omitempty"`         // as in ReadJobFilesRequest
+	Have          []byte   `protobuf:"bytes,24,opt,name=have,proto3" json:"have,omitempty"`          // likewise
+	Want          []byte   `protobuf:"bytes,25,opt,name=want,proto3" json:"want,omitempty"`          // as in CheckpointRead
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -535,15 +554,39 @@ func (x *JobFiles) GetGroups() []string {
 	return nil
 }
 
+func (x *JobFiles) GetList() bool {
+	if x != nil {
+		return x.List
+	}
+	return false
+}
+
+func (x *JobFiles) GetHave() []byte {
+	if x != nil {
+		return x.Have
+	}
+	return nil
+}
+
+func (x *JobFiles) GetWant() []byte {
+	if x != nil {
+		return x.Want
+	}
+	return nil
+}
+
 type ReadJobFilesRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Id         string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Path       string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`              // relative to the job's folder; "~" is its home; empty = all of the folder
 	Node       string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`              // empty = all nodes that have its newest files
 	Checkpoint bool                   `protobuf:"varint,4,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"` // path is relative to the newest checkpoint's directory; empty = that checkpoint
-	// The reader knows two PAX records. SLUICE.input says whether an entry is as the job got it. SLUICE.size is the
+	// SLUICE.state is "open" or "recent" for a file that the job may still be writing.
+	// The reader knows that PAX record, and two more. SLUICE.input says whether an entry is as the job got it. SLUICE.size is the
 	// length of a sparse file, whose content is then a list of extents: offset, length (8 bytes each, big-endian), data.
-	Extended      bool `protobuf:"varint,15,opt,name=extended,proto3" json:"extended,omitempty"`
+	Extended      bool   `protobuf:"varint,15,opt,name=extended,proto3" json:"extended,omitempty"`
+	List          bool   `protobuf:"varint,16,opt,name=list,proto3" json:"list,omitempty"` // asks for the list of the files instead of the archive, as package filetree encodes it
+	Have          []byte `protobuf:"bytes,17,opt,name=have,proto3" json:"have,omitempty"`  // checksums of listed files that the reader has; the archive may leave these out
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -611,6 +654,20 @@ func (x *ReadJobFilesRequest) GetExtended() bool {
 		return x.Extended
 	}
 	return false
+}
+
+func (x *ReadJobFilesRequest) GetList() bool {
+	if x != nil {
+		return x.List
+	}
+	return false
+}
+
+func (x *ReadJobFilesRequest) GetHave() []byte {
+	if x != nil {
+		return x.Have
+	}
+	return nil
 }
 
 // ReadJobFilesResponse is a piece of a tar archive. The archive is whole only after a message with sha256.
@@ -1563,7 +1620,7 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	"checkpoint\x12,\n" +
 	"\x05files\x18\x82\x01 \x01(\v2\x13.sluice.v1.JobFilesH\x00R\x05files\x12$\n" +
 	"\finput_sha256\x18\x83\x01 \x01(\fH\x00R\vinputSha256B\x06\n" +
-	"\x04body\"\xf0\x02\n" +
+	"\x04body\"\x9a\x03\n" +
 	"\x0eCheckpointRead\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x05R\aattempt\x12\x16\n" +
@@ -1571,7 +1628,9 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	"\x06holder\x18\x04 \x01(\tR\x06holder\x12\x14\n" +
 	"\x05paths\x18\x05 \x03(\tR\x05paths\x12\x12\n" +
 	"\x04skip\x18\x06 \x03(\tR\x04skip\x12\x17\n" +
-	"\x06folder\x18\x82\x01 \x01(\bR\x06folder\x12\x1c\n" +
+	"\x06folder\x18\x82\x01 \x01(\bR\x06folder\x12\x13\n" +
+	"\x04list\x18\x8e\x01 \x01(\bR\x04list\x12\x13\n" +
+	"\x04want\x18\x8f\x01 \x01(\fR\x04want\x12\x1c\n" +
 	"\twhole_dir\x18\x88\x01 \x01(\bR\bwholeDir\x12\x1b\n" +
 	"\bextended\x18\x8d\x01 \x01(\bR\bextended\x12\x14\n" +
 	"\x05epoch\x18\a \x01(\x04R\x05epoch\x12\x10\n" +
@@ -1580,7 +1639,7 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	"\aaccount\x18\n" +
 	" \x01(\tR\aaccount\x12\x12\n" +
 	"\x04root\x18\v \x01(\bR\x04root\x12\x16\n" +
-	"\x06groups\x18n \x03(\tR\x06groups\"\xc7\x02\n" +
+	"\x06groups\x18n \x03(\tR\x06groups\"\x83\x03\n" +
 	"\bJobFiles\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x12\n" +
@@ -1595,7 +1654,10 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	" \x01(\x04R\x05epoch\x12\x1a\n" +
 	"\bextended\x18\x15 \x01(\bR\bextended\x12\x1a\n" +
 	"\bsnapshot\x18\x16 \x01(\bR\bsnapshot\x12\x16\n" +
-	"\x06groups\x18n \x03(\tR\x06groups\"\x89\x01\n" +
+	"\x06groups\x18n \x03(\tR\x06groups\x12\x12\n" +
+	"\x04list\x18\x17 \x01(\bR\x04list\x12\x12\n" +
+	"\x04have\x18\x18 \x01(\fR\x04have\x12\x12\n" +
+	"\x04want\x18\x19 \x01(\fR\x04want\"\xb1\x01\n" +
 	"\x13ReadJobFilesRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x12\n" +
@@ -1603,7 +1665,9 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	"\n" +
 	"checkpoint\x18\x04 \x01(\bR\n" +
 	"checkpoint\x12\x1a\n" +
-	"\bextended\x18\x0f \x01(\bR\bextended\"\x9b\x01\n" +
+	"\bextended\x18\x0f \x01(\bR\bextended\x12\x12\n" +
+	"\x04list\x18\x10 \x01(\bR\x04list\x12\x12\n" +
+	"\x04have\x18\x11 \x01(\fR\x04have\"\x9b\x01\n" +
 	"\x14ReadJobFilesResponse\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x1f\n" +
 	"\vtotal_bytes\x18\x02 \x01(\x03R\n" +

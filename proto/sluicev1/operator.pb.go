@@ -5365,6 +5365,7 @@ type Job struct {
 	DiskWarning     string           `protobuf:"bytes,132,opt,name=disk_warning,json=diskWarning,proto3" json:"disk_warning,omitempty"`                                                                            // set while its tenant is near the limit on one of its nodes
 	Inputs          []string         `protobuf:"bytes,150,rep,name=inputs,proto3" json:"inputs,omitempty"`                                                                                                         // its data sets as NAME@VERSION, and earlier jobs as NAME@ID
 	Safe            []*SafeCopy      `protobuf:"bytes,151,rep,name=safe,proto3" json:"safe,omitempty"`                                                                                                             // what outlives its nodes
+	Unsafe          string           `protobuf:"bytes,159,opt,name=unsafe,proto3" json:"unsafe,omitempty"`                                                                                                         // why none of its files would
 	SweepPhases     map[string]int64 `protobuf:"bytes,152,rep,name=sweep_phases,json=sweepPhases,proto3" json:"sweep_phases,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // with by_sweep: how many jobs of its array fit the request
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -5657,6 +5658,13 @@ func (x *Job) GetSafe() []*SafeCopy {
 		return x.Safe
 	}
 	return nil
+}
+
+func (x *Job) GetUnsafe() string {
+	if x != nil {
+		return x.Unsafe
+	}
+	return ""
 }
 
 func (x *Job) GetSweepPhases() map[string]int64 {
@@ -12736,7 +12744,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x02on\x18\x02 \x01(\tR\x02on\x12\x19\n" +
 	"\bdelay_ms\x18\x03 \x01(\x03R\adelayMs\x12\x14\n" +
 	"\x05whole\x18\x04 \x01(\bR\x05whole\x12\x10\n" +
-	"\x03way\x18\x05 \x01(\x03R\x03way\"\xbe\n" +
+	"\x03way\x18\x05 \x01(\x03R\x03way\"\xd7\n" +
 	"\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -12782,7 +12790,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x06stored\x18\x83\x01 \x03(\v2\x16.sluice.v1.StoredFilesR\x06stored\x12\"\n" +
 	"\fdisk_warning\x18\x84\x01 \x01(\tR\vdiskWarning\x12\x17\n" +
 	"\x06inputs\x18\x96\x01 \x03(\tR\x06inputs\x12(\n" +
-	"\x04safe\x18\x97\x01 \x03(\v2\x13.sluice.v1.SafeCopyR\x04safe\x12C\n" +
+	"\x04safe\x18\x97\x01 \x03(\v2\x13.sluice.v1.SafeCopyR\x04safe\x12\x17\n" +
+	"\x06unsafe\x18\x9f\x01 \x01(\tR\x06unsafe\x12C\n" +
 	"\fsweep_phases\x18\x98\x01 \x03(\v2\x1f.sluice.v1.Job.SweepPhasesEntryR\vsweepPhases\x1a>\n" +
 	"\x10SweepPhasesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -28,6 +28,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/store/books/trail"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
+	"github.com/sluice-project/sluice/workload/filetree"
 )
 
 // Core is the server behind the API, part by part.
@@ -64,8 +65,8 @@ type Data interface {
 	Prepare(ctx context.Context) error
 	// SaveSet uploads an archive as a set's newest version. It calls read twice.
 	SaveSet(ctx context.Context, set state.SetName, read func(use func(io.Reader) error) error) (*sluicev1.DataSet, error)
-	// Read passes a tree's verified archive to use.
-	Read(ctx context.Context, tree workload.Tree, use func(io.Reader) error) error
+	// Source reads one part of a job's copy.
+	Source(ctx context.Context, part workload.NodeTree) filetree.Source
 }
 
 // Log is the replicated state.

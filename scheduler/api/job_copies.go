@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"io"
-	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -48,6 +46,10 @@ func checkCopyAge(j *state.Job, c state.Copy, req *sluicev1.ReadJobFilesRequest)
 	if _, current := j.CurrentCopy(c.Kind); current || c.Kind != workload.CopyFolder || req.GetNode() != "" {
 		return nil
 	}
+	if c.Running {
+		return workload.Errorf(workload.Conflict, "the newest files of job %s are on a lost node, and the store has those that had settled", j.ID).
+			Hint("add --node %s to copy that node's, or go on with sluice run --from %s", c.Parts[0].Node, j.ID)
+	}
 	return workload.Errorf(workload.Conflict, "the newest files of job %s are on a lost node, and the store has only those of attempt %d", j.ID, c.Attempt).
 		Hint("add --node %s to copy the older files", c.Parts[0].Node)
 }
@@ -67,7 +69,9 @@ func pathInCopy(c state.Copy, typed string) (from, name string, err error) {
 }
 
 // sendCopy answers ReadJobFiles from the store.
-func (o *operator) sendCopy(ctx context.Context, j state.Job, c state.Copy, typed string, send func(*sluicev1.ReadJobFilesResponse) error) error {
+func (o *operator) sendCopy(ctx context.Context, j state.Job, c state.Copy, req *sluicev1.ReadJobFilesRequest,
+	send func(*sluicev1.ReadJobFilesResponse) error) error {
+	typed := req.GetPath()
 	from, name, err := pathInCopy(c, typed)
 	if err != nil {
 		return err
@@ -77,40 +81,46 @@ func (o *operator) sendCopy(ctx context.Context, j state.Job, c state.Copy, type
 		return err
 	}
 	defer release()
-	deed := state.DeedNoted{What: "copied files from", Kind: "job", Name: j.ID.String(), Why: "in the store: " + commandText([]string{from})}
+	deed := state.DeedNoted{What: readDeed(req), Kind: "job", Name: j.ID.String(), Why: "in the store: " + commandText([]string{from})}
 	if err := o.recordAction(ctx, "", deed); err != nil {
 		return err
+	}
+	failed := func(err error) error {
+		return workload.Errorf(workload.Conflict, "the store's copy of job %s: %v", j.ID, err)
+	}
+	union := &filetree.Union{FirstSuffices: c.Kind == workload.CopyFolder}
+	for _, part := range c.Trees() {
+		if err := union.Add(o.core.Data.Source(ctx, part).Select(workload.JobDir, from, name)); err != nil {
+			return failed(err)
+		}
+	}
+	if req.GetList() {
+		return sendList(union, send)
+	}
+	missing := workload.Errorf(workload.NotFound, "job %s has no %.200q in the store, and its node cannot send it", j.ID, typed).
+		Hint("sluice job show %s", j.ID)
+	if union.Listed() && !union.Has(name) {
+		return missing
 	}
 	// The first message has no data, and says that the path exists.
 	begin := sync.OnceValue(func() error { return send(&sluicev1.ReadJobFilesResponse{TotalBytes: c.Bytes()}) })
 	last := &sluicev1.ReadJobFilesResponse{}
 	last.Sha256, err = filetree.Send(func(w io.Writer) error {
-		union := filetree.NewUnion(w)
-		union.FirstSuffices = c.Kind == workload.CopyFolder
-		for _, p := range c.Parts {
-			read := func(use func(io.Reader) error) error { return o.readFromStore(ctx, p.Tree, from, name, use) }
-			if err := union.Add(string(p.Node), read); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return workload.Errorf(workload.Conflict, "the store's copy of job %s: %v", j.ID, err)
-			}
+		if err := union.Write(w, filetree.ReadHave(req.GetHave()).Covers); err != nil {
+			return failed(err)
 		}
 		if !union.Has(name) {
-			return workload.Errorf(workload.NotFound, "job %s has no %.200q in the store, and its node cannot send it", j.ID, typed).Hint("sluice job show %s", j.ID)
+			return missing
 		}
-		last.Differing = union.Differing
-		return union.Close()
+		return nil
 	}, func(piece []byte) error {
 		return cmp.Or(begin(), send(&sluicev1.ReadJobFilesResponse{Data: bytes.Clone(piece)}))
 	})
 	if err != nil {
 		return err
 	}
+	last.Differing = union.Differing
 	return send(last)
-}
-
-func (o *operator) readFromStore(ctx context.Context, tree workload.Tree, from, name string, use func(io.Reader) error) error {
-	return filetree.Pipe(func(w io.Writer) error {
-		return o.core.Data.Read(ctx, tree, func(r io.Reader) error { return filetree.Select(w, r, workload.JobDir, from, name) })
-	}, use)
 }
 
 // discardCopies drops what the store has of an ended job, and lists that.

@@ -19,20 +19,30 @@ import (
 // jobDownload sends the files of a job's nodes as one archive.
 type jobDownload struct {
 	fileSources
-	job  state.Job
-	open func(context.Context, *sluicev1.JobFiles) (node sessions.ExecStream, done func(), err error)
-	send func(*sluicev1.ReadJobFilesResponse) error
+	job     state.Job
+	request *sluicev1.ReadJobFilesRequest
+	open    func(context.Context, *sluicev1.JobFiles) (node sessions.ExecStream, done func(), err error)
+	send    func(*sluicev1.ReadJobFilesResponse) error
 
-	begun bool // The first message has gone out.
-	last  sluicev1.ReadJobFilesResponse
+	have    []byte // It is the part of the request's that no two nodes contest.
+	lacking error  // It is the answer of a node that lacks the path.
+	begun   bool   // The first message has gone out.
+	last    sluicev1.ReadJobFilesResponse
 }
 
 // nextPiece returns a piece of a node's archive, or at its end the digest.
 type nextPiece = func() (piece, digest []byte, err error)
 
 func (d *jobDownload) run(ctx context.Context) (err error) {
+	if d.request.GetList() {
+		union, err := d.list(ctx)
+		if err != nil {
+			return err
+		}
+		return sendList(union, d.send)
+	}
 	if len(d.nodes) == 1 && len(d.saves) == 0 {
-		err = d.read(ctx, d.nodes[0], d.relay)
+		err = d.read(ctx, d.nodes[0], &sluicev1.JobFiles{Have: d.request.GetHave()}, d.relay)
 	} else {
 		d.last.Sha256, err = filetree.Send(func(w io.Writer) error { return d.join(ctx, w) }, func(piece []byte) error {
 			return d.send(&sluicev1.ReadJobFilesResponse{Data: bytes.Clone(piece)})
@@ -61,32 +71,82 @@ func (d *jobDownload) relay(next nextPiece) error {
 	}
 }
 
-// join writes the union of the nodes' archives. A node may lack the path, but not the job's files.
-func (d *jobDownload) join(ctx context.Context, w io.Writer) error {
-	union := filetree.NewUnion(w)
+// sendList answers a request for the list. Without one, the answer is empty.
+func sendList(union *filetree.Union, send func(*sluicev1.ReadJobFilesResponse) error) error {
+	if err := send(&sluicev1.ReadJobFilesResponse{}); err != nil {
+		return err
+	}
+	write := union.List().Write
+	if !union.Listed() {
+		write = func(io.Writer) error { return nil }
+	}
+	digest, err := filetree.Send(write, func(piece []byte) error { return send(&sluicev1.ReadJobFilesResponse{Data: bytes.Clone(piece)}) })
+	if err != nil {
+		return err
+	}
+	return send(&sluicev1.ReadJobFilesResponse{Sha256: digest})
+}
+
+// list asks each node what it has.
+func (d *jobDownload) list(ctx context.Context) (*filetree.Union, error) {
+	union := &filetree.Union{}
 	union.FirstSuffices = d.files.GetAction() == wire.ReadFiles // Released scripts fetch one file so. A checkpoint needs all parts.
-	var lacking error
 	for _, node := range d.nodes {
-		arrived := false
-		err := union.Add(string(node), func(use func(io.Reader) error) error {
-			return d.read(ctx, node, func(next nextPiece) error {
-				arrived = true
-				archive := filetree.Receive(next)
-				if err := use(archive); err != nil {
-					return err
-				}
-				_, err := io.Copy(io.Discard, archive) // The digest follows the archive's end.
-				return err
-			})
-		})
-		if wire.LacksPath(err) && !arrived {
-			lacking = err
-		} else if err != nil {
-			return d.incomplete(node, err)
+		if err := union.Add(d.source(ctx, node)); err != nil {
+			return nil, err
 		}
 	}
+	return union, nil
+}
+
+// source reads one node, which may lack the path, but not the job's files.
+func (d *jobDownload) source(ctx context.Context, node workload.NodeID) filetree.Source {
+	ask := func(choice *sluicev1.JobFiles, use func(io.Reader) error) error {
+		arrived := false
+		err := d.read(ctx, node, choice, func(next nextPiece) error {
+			arrived = true
+			archive := filetree.Receive(next)
+			if err := use(archive); err != nil {
+				return err
+			}
+			_, err := io.Copy(io.Discard, archive) // The digest follows the archive's end.
+			return err
+		})
+		switch {
+		case err == nil || errors.Is(err, filetree.ErrNoList):
+			return err
+		case wire.LacksPath(err) && !arrived:
+			d.lacking = err
+			return nil
+		}
+		return d.incomplete(node, err)
+	}
+	list := func() (list filetree.List, err error) {
+		err = ask(&sluicev1.JobFiles{List: true}, func(r io.Reader) (err error) {
+			list, err = filetree.ReadList(r)
+			return err
+		})
+		return list, err
+	}
+	read := func(want filetree.Want, use func(io.Reader) error) error {
+		return ask(&sluicev1.JobFiles{Want: want.Bytes(), Have: d.have}, use)
+	}
+	return filetree.Source{Node: string(node), List: list, Read: read}
+}
+
+// join writes the union of the nodes' files.
+func (d *jobDownload) join(ctx context.Context, w io.Writer) error {
+	union, err := d.list(ctx)
+	if err != nil {
+		return err
+	}
+	d.have = filetree.ReadHave(d.request.GetHave()).Among(union.List()).Bytes()
+	d.lacking = workload.Errorf(workload.NotFound, "job %s has deleted %.200q", d.job.ID, d.files.GetPath())
+	if err := union.Write(w, nil); err != nil {
+		return err
+	}
 	if !d.begun {
-		return lacking
+		return d.lacking
 	}
 	for _, save := range d.saves {
 		if !union.Has(save.Path) {
@@ -94,7 +154,7 @@ func (d *jobDownload) join(ctx context.Context, w io.Writer) error {
 		}
 	}
 	d.last.Differing = union.Differing
-	return union.Close()
+	return nil
 }
 
 func (d *jobDownload) incomplete(node workload.NodeID, cause error) error {
@@ -110,8 +170,9 @@ func (d *jobDownload) incomplete(node workload.NodeID, cause error) error {
 }
 
 // read asks one node, and calls use once the node has found the path.
-func (d *jobDownload) read(ctx context.Context, name workload.NodeID, use func(nextPiece) error) error {
+func (d *jobDownload) read(ctx context.Context, name workload.NodeID, choice *sluicev1.JobFiles, use func(nextPiece) error) error {
 	files := proto.CloneOf(d.files)
+	proto.Merge(files, choice)
 	a, _ := newestRun(d.job, name)
 	files.Node, files.Attempt = string(name), int32(a.Number)
 	node, done, err := d.open(ctx, files)
@@ -134,7 +195,7 @@ func (d *jobDownload) read(ctx context.Context, name workload.NodeID, use func(n
 		return m, nil
 	}
 	first, err := receive()
-	if err == nil && !d.begun {
+	if err == nil && !d.begun && !files.List {
 		d.begun = true
 		err = d.send(&sluicev1.ReadJobFilesResponse{TotalBytes: first.GetTotalBytes()})
 	}

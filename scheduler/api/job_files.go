@@ -44,15 +44,18 @@ func (o *operator) readJobFiles(ctx context.Context, req *sluicev1.ReadJobFilesR
 		if err := checkCopyAge(&j, c, req); err != nil {
 			return err
 		}
-		return o.sendCopy(ctx, j, c, req.GetPath(), send)
+		return o.sendCopy(ctx, j, c, req, send)
 	}
 	sources, err := sourcesOf(v, j, req)
 	if !req.GetCheckpoint() { // One node's part is no checkpoint.
 		sources.nodes = o.nodesToCopy(ctx, sources.nodes)
 	}
-	download := jobDownload{fileSources: sources, job: j, send: send}
+	download := jobDownload{fileSources: sources, job: j, request: req, send: send}
 	download.open = func(ctx context.Context, files *sluicev1.JobFiles) (sessions.ExecStream, func(), error) {
-		return o.openFiles(ctx, j, files, "copied files from")
+		if files.GetList() && !req.GetList() { // The copy that follows has the record.
+			return o.openFiles(ctx, j, files, "")
+		}
+		return o.openFiles(ctx, j, files, readDeed(req))
 	}
 	if err == nil {
 		err = download.run(ctx)
@@ -65,6 +68,13 @@ func (o *operator) readJobFiles(ctx context.Context, req *sluicev1.ReadJobFilesR
 		err = download.run(ctx)
 	}
 	return err
+}
+
+func readDeed(req *sluicev1.ReadJobFilesRequest) string {
+	if req.GetList() {
+		return "compared files with"
+	}
+	return "copied files from"
 }
 
 // nodesToCopy returns those of a job's nodes that a copy covers by default.
@@ -109,7 +119,7 @@ func (o *operator) filesTarget(ctx context.Context, do identity.Action, job, nam
 	return j, nil
 }
 
-// openFiles records a copy in the history, and opens the stream to its node until done is called.
+// openFiles records a deed in the history if there is one, and opens the stream to its node until done is called.
 func (o *operator) openFiles(ctx context.Context, j state.Job, files *sluicev1.JobFiles, deed string) (node sessions.ExecStream, done func(), err error) {
 	release, err := o.core.AdmitCommand(ctx, j.Spec.Tenant, workload.NodeID(files.Node))
 	if err != nil {
@@ -119,7 +129,10 @@ func (o *operator) openFiles(ctx context.Context, j state.Job, files *sluicev1.J
 	if files.Action == wire.ReadCheckpoint {
 		why += " of its checkpoint"
 	}
-	if err := o.recordAction(ctx, "", state.DeedNoted{What: deed, Kind: "job", Name: j.ID.String(), Why: why}); err != nil {
+	if deed != "" {
+		err = o.recordAction(ctx, "", state.DeedNoted{What: deed, Kind: "job", Name: j.ID.String(), Why: why})
+	}
+	if err != nil {
 		release()
 		return nil, nil, err
 	}

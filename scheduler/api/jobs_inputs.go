@@ -192,7 +192,9 @@ func (o *operator) pinServiceInputs(ctx context.Context, job *workload.Spec) err
 func safeCopiesOf(j *state.Job) (list []*sluicev1.SafeCopy) {
 	for _, kind := range state.CopyKinds {
 		if c, has := j.Copies.Of(kind); has {
-			list = append(list, &sluicev1.SafeCopy{Kind: string(kind), Attempt: int32(c.Attempt), Step: c.Step, Bytes: c.Bytes(), CopiedMs: int64(c.At)})
+			m := &sluicev1.SafeCopy{Kind: string(kind), Attempt: int32(c.Attempt), Step: c.Step, Bytes: c.Bytes(), CopiedMs: int64(c.At)}
+			m.Running, m.Held = c.Running, c.Parts[0].Held()
+			list = append(list, m)
 		}
 	}
 	return list

@@ -1,7 +1,6 @@
 package faultsim
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -13,12 +12,15 @@ import (
 	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/filetree"
+	"github.com/sluice-project/sluice/workload/pieces/piecestest"
 )
 
 // bucket stands for the store. Each tree is one object.
 type bucket struct {
 	objects   map[workload.Tree]object
 	count     int
+	pieces    piecestest.Store
 	downUntil time.Duration
 	destroyed *node
 	versions  []string // The set had these after the last command.
@@ -26,10 +28,10 @@ type bucket struct {
 	seen *state.View
 }
 
-// object is an archive, with the newest step in it.
+// object is a tree, with the newest step in it.
 type object struct {
-	archive []byte
-	step    int
+	tree workload.Tree // It lies in bucket.pieces.
+	step int
 }
 
 type preparedStore struct{ api.Data }
@@ -106,36 +108,42 @@ func (d *dataDir) transfer() {
 }
 
 func (d *dataDir) upload(order workload.CopyOrder) workload.Tree {
-	w, pack := d.n.w, d.folderOf(order.Tenant, order.Job).Pack
-	if order.Kind == workload.CopyDirectory {
+	w, store := d.n.w, &d.n.w.bucket.pieces
+	order.Base, order.Began = w.bucket.objects[order.Base].tree, 0
+	later := func() time.Time { return d.now().AddDate(100, 0, 0) } // The files have the host's times, and all count as settled.
+	copier := runner.Copier{Order: order, Now: later, Open: store.Open, Stored: store.Stored}
+	tree, err := store.Write(func(out io.Writer) error {
+		if order.Kind == workload.CopyFolder {
+			return copier.PackFolder(out, d.folderOf(order.Tenant, order.Job))
+		}
 		saves := d.openSaves(order.Tenant, order.Job)
 		defer saves.Close()
-		pack = saves.Pack
-	}
-	var archive bytes.Buffer
-	if pack(&archive) != nil {
+		return copier.PackSaves(out, saves)
+	})
+	if err != nil {
 		return workload.Tree{Dir: order.Dir, Upload: order.Upload}
 	}
 	step := d.newestStep(w.state.Jobs.Ref(order.Job))
-	return w.bucket.put(state.TreeID{Dir: order.Dir, Upload: order.Upload}, object{archive.Bytes(), step}, 1)
+	return w.bucket.put(state.TreeID{Dir: order.Dir, Upload: order.Upload}, object{tree, step}, 1)
 }
 
 // restorer reads an attempt's copies from the bucket.
 func (d *dataDir) restorer(t *workload.TrainOrder) runner.Restorer {
 	w := d.n.w
-	read := func(tree workload.Tree, use func(io.Reader) error) error {
-		switch lost := t.Restore; {
+	stored := func(part workload.NodeTree) filetree.Source {
+		switch lost, tree := t.Restore, part.Tree; {
 		case lost != nil && lost.Folder != nil && *lost.Folder == tree:
 			w.cover["data: folder restored"]++
 		case lost != nil && lost.Directory != nil && *lost.Directory == tree:
 			w.cover["data: directory restored"]++
-		default:
+		case lost == nil:
 			w.cover["data: spare restored"]++
 		}
-		return use(bytes.NewReader(w.bucket.objects[tree].archive))
+		part.Tree = w.bucket.objects[part.Tree].tree
+		return w.bucket.pieces.Source(part)
 	}
 	openSaves := func() (*runner.Saves, error) { return d.openSaves(t.Spec.Tenant, t.Job), nil }
-	return runner.Restorer{Order: t, Folder: d.folderOf(t.Spec.Tenant, t.Job), OpenSaves: openSaves, Read: read}
+	return runner.Restorer{Order: t, Folder: d.folderOf(t.Spec.Tenant, t.Job), Node: d.n.id, OpenSaves: openSaves, Stored: stored}
 }
 
 // judgeInputs holds ruleInputs as a process begins.
@@ -155,5 +163,21 @@ func (d *dataDir) judgeInputs(t *workload.TrainOrder) {
 			w.fail(ruleInputs, "job %d reads %s, want %s", t.Job, got, run.Data)
 		}
 		w.cover[valueIf(in.Result, "data: result read", "data: set read")]++
+	}
+}
+
+// judgeRunningCopies holds ruleStore after the faults: a job that has run for half a minute has a copy, even if it never stopped.
+func (w *world) judgeRunningCopies() {
+	for _, n := range w.nodes {
+		for _, id := range sorted(n.procs) {
+			p := n.procs[id]
+			if p.run.Train == nil || !p.live || w.now-p.began < 30*time.Second {
+				continue
+			}
+			w.cover["data: running job judged"]++
+			if _, has := w.state.Jobs.At(p.run.Train.Job).Copies.Of(workload.CopyFolder); !has {
+				w.fail(ruleStore, "job %d has run for %s, and the bucket has nothing of it", p.run.Train.Job, w.now-p.began)
+			}
+		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/filetree"
 	"github.com/sluice-project/sluice/workload/training"
 )
 
@@ -194,26 +195,48 @@ func (d *dataDir) fetch(t *workload.TrainOrder) bool {
 	if a, _ := j.Current(); a.Number != t.Attempt || a.Phase.Final() || !d.n.inTouch() {
 		return false
 	}
-	if t.FetchDir && !d.fetchFrom(v.DirSource(&j, rank), t, d.copyDir) {
-		return false
+	if t.FetchDir {
+		source := v.DirSource(&j, rank)
+		holder, err := d.reach(source.Node, &j)
+		if workload.KindOf(err) == workload.Unavailable {
+			return false
+		}
+		if err == nil {
+			d.copyDir(holder, source.Job, t)
+		}
 	}
-	hasFolder := !reconcile.FolderMoves(t, d.n.id) || d.folderOf(t.Spec.Tenant, t.Job).HasCopy(t.Attempt)
-	return hasFolder || d.fetchFrom(j.FolderSource(rank), t, d.copyFolder)
+	restorer := d.restorer(t)
+	if !reconcile.FolderMoves(t, d.n.id) || restorer.Folder.HasCopy(t.Attempt) {
+		return true
+	}
+	restorer.Holder = func(node workload.NodeID) filetree.Source {
+		holder, err := d.reach(node, &j)
+		if err != nil {
+			return filetree.Source{List: func() (filetree.List, error) { return nil, err }}
+		}
+		return holder.folderOf(t.Spec.Tenant, j.FolderSource(rank).Job).Source(node)
+	}
+	err := restorer.FetchFolder()
+	if kind := workload.KindOf(err); kind != workload.NotFound && kind != workload.Unavailable {
+		must(err)
+	}
+	return workload.KindOf(err) != workload.Unavailable
 }
 
-func (d *dataDir) fetchFrom(source state.FileSource, t *workload.TrainOrder, copyFrom func(*dataDir, workload.JobID, *workload.TrainOrder)) bool {
+// reach finds a holder's data directory, or fails as the leader's relay would.
+func (d *dataDir) reach(node workload.NodeID, j *state.Job) (*dataDir, error) {
 	w := d.n.w
 	for _, holder := range w.nodes {
 		silence := func(workload.NodeID) (time.Duration, bool) { return w.now - holder.heard, true }
-		if holder.id != source.Node || nodeplan.GivesUpFiles(w.view(), w.view().Jobs.Ref(t.Job), holder.id, silence) {
+		if holder.id != node || nodeplan.GivesUpFiles(w.view(), j, holder.id, silence) {
 			continue
 		}
 		if !holder.inTouch() {
-			return false
+			return nil, workload.Errorf(workload.Unavailable, "no answer")
 		}
-		copyFrom(holder.data, source.Job, t)
+		return holder.data, nil
 	}
-	return true
+	return nil, runner.ErrFolderGone
 }
 
 func (d *dataDir) copyDir(holder *dataDir, job workload.JobID, t *workload.TrainOrder) {
@@ -225,25 +248,14 @@ func (d *dataDir) copyDir(holder *dataDir, job workload.JobID, t *workload.Train
 	must(to.Receive(&archive, d.runner.Room(t.Disk)))
 }
 
-func (d *dataDir) copyFolder(holder *dataDir, job workload.JobID, t *workload.TrainOrder) {
-	var archive bytes.Buffer
-	err := holder.folderOf(t.Spec.Tenant, job).Pack(&archive)
-	if workload.KindOf(err) == workload.NotFound {
-		return
-	}
-	must(err)
-	must(d.folderOf(t.Spec.Tenant, t.Job).Receive(t.Attempt, &archive, t.Disk))
-}
-
 // begin readies a process's folder and epoch, and returns the cause that its node reports with the start.
 func (d *dataDir) begin(p *proc) (cause string) {
 	t := p.run.Train
 	folder, holder := d.folderOf(t.Spec.Tenant, t.Job), t.FolderHolder(d.n.rankIn(t))
 	must(d.restorer(t).RestoreMissing(holder == d.n.id))
-	if t.Recover {
-		must(folder.Recover(t.Attempt))
-	}
+	must(folder.Recover(t.Attempt, t.Recover))
 	found := mustGet(folder.Begin(t.Attempt, (holder == "" || t.InheritsFolder) && !t.Recover, ""))
+	must(folder.RecordStart(t, d.n.id, p.run.Epoch(), found))
 	spec := shim.Spec{Tenant: string(t.Spec.Tenant), Folder: folder.Dir}
 	if t.Spec.Checkpoint.Dir != "" {
 		saves, epoch := d.openSaves(t.Spec.Tenant, t.Job), training.EpochDir(p.run.Epoch())

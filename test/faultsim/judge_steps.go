@@ -17,6 +17,8 @@ import (
 type savedSteps struct {
 	// due is the step from which the job must go on.
 	due int
+	// dueAttempt has saved it.
+	dueAttempt int
 	// unheard holds the newest step of each attempt whose start the leader has not heard of yet.
 	unheard map[int]int
 	// opened is the log index of the job's submission or last requeue. No earlier plan can know of it.
@@ -50,6 +52,7 @@ func (d *dataDir) newestStep(j *state.Job) int {
 func (p *proc) writeSteps(dir string) {
 	n, w, t := p.n, p.n.w, p.run.Train
 	if n.rankIn(t) != 0 {
+		p.judgeOtherRank()
 		return
 	}
 	truth, step := w.steps[t.Job], n.data.newestStep(w.state.Jobs.Ref(t.Job))
@@ -81,10 +84,23 @@ func (p *proc) writeSteps(dir string) {
 	})
 }
 
+// judgeOtherRank holds ruleSteps for a node that only loads the steps. Only the runs with a bucket have room for all files.
+func (p *proc) judgeOtherRank() {
+	w, t := p.n.w, p.run.Train
+	truth := w.steps[t.Job]
+	if w.bucket == nil || t.Spec.Checkpoint.Dir != "" || truth.due == 0 || truth.dueAttempt == t.Attempt {
+		return
+	}
+	w.cover["data: other rank judged"]++
+	if step := p.n.data.newestStep(w.state.Jobs.Ref(t.Job)); step < truth.due {
+		w.fail(ruleSteps, "attempt %d of job %d finds step %d on its further node %s, want %d", t.Attempt, t.Job, step, p.n.id, truth.due)
+	}
+}
+
 // confirm makes the steps of an attempt due once the log has its start.
 func (s *savedSteps) confirm(j *state.Job) {
 	if a, tried := j.Current(); tried && a.Up[0] && s.unheard[a.Number] > 0 {
-		s.due = s.unheard[a.Number]
+		s.due, s.dueAttempt = s.unheard[a.Number], a.Number
 		delete(s.unheard, a.Number)
 	}
 }

@@ -2,6 +2,7 @@ package faultsim
 
 import (
 	"os"
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -45,6 +46,8 @@ func (w *world) playData() {
 		return !w.calm
 	})
 	w.after(w.unrest, w.heal)
+	w.runUntil(w.unrest + 2*time.Minute)
+	w.judgeRunningCopies()
 	w.runUntil(w.unrest * 2)
 	if w.settle() {
 		w.compare()
@@ -122,13 +125,15 @@ func (c *client) destroyDisk() {
 	})
 }
 
-// trackSafeSteps is trackSteps with a bucket. A job on a fenced or blank node owes only the step of its safe copy.
+// trackSafeSteps is trackSteps with a bucket. A job with a fenced or blank node owes only the step of its safe copy.
 func (w *world) trackSafeSteps(c state.Command) {
 	w.trackSteps(c)
 	for _, j := range w.jobsWhere(func(j *state.Job) bool { return lastFirstNode(j) != "" }) {
-		truth, node := w.steps[j.ID], lastFirstNode(j)
-		blank := w.bucket.destroyed != nil && w.bucket.destroyed.id == node
-		if blank || w.state.Nodes.At(node).State() == "fenced" {
+		lost := func(node workload.NodeID) bool {
+			return (w.bucket.destroyed != nil && w.bucket.destroyed.id == node) || w.state.Nodes.At(node).State() == "fenced"
+		}
+		if lost(lastFirstNode(j)) || slices.ContainsFunc(j.FolderNodes, lost) {
+			truth := w.steps[j.ID]
 			truth.due = min(truth.due, w.bucket.safeStep(j))
 		}
 	}

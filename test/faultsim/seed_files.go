@@ -89,6 +89,9 @@ func (c *client) submitScript() {
 	spec.Tenant, spec.Gang = oneOf[workload.TenantName](w, "default", "default", "lab"), workload.Gang{GPUs: oneOf(w, 1, 1, 1, 2, 3)}
 	spec.Value.Bid = oneOf[workload.Rate](w, payingBid, 3*payingBid, 9*payingBid)
 	spec.Checkpoint.Dir = textIf(spec.Gang.GPUs == 1 && w.chance(50), "ckpt/{job}")
+	if w.bucket != nil {
+		spec.Checkpoint.Every = 30 * time.Second
+	}
 	w.submit(spec)
 }
 

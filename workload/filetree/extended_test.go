@@ -139,13 +139,14 @@ func TestUnionLosesNoNodesFile(t *testing.T) {
 	} {
 		var joint bytes.Buffer
 		var err error
-		union, to := NewUnion(&joint), tree(t)
+		union, to := &Union{}, tree(t)
 		for i, name := range []string{"a", "b"} {
 			archive, _ := pack(nodes[i], from)
-			err = errors.Join(err, union.Add(name, func(use func(io.Reader) error) error { return use(bytes.NewReader(archive)) }))
+			read := func(_ Want, use func(io.Reader) error) error { return use(bytes.NewReader(archive)) }
+			must(t, union.Add(Source{name, (&Packer{Root: nodes[i], Path: from, Name: NameOf(from)}).List, read}))
 		}
-		if err == nil {
-			must(t, errors.Join(union.Close(), (&Unpacker{Root: to, Path: "."}).Unpack(&joint)))
+		if err = union.Write(&joint, nil); err == nil {
+			must(t, (&Unpacker{Root: to, Path: "."}).Unpack(&joint))
 		}
 		if got := list(to); got != want {
 			t.Errorf("%s: got %q, %v; want %q", from, got, err, want)

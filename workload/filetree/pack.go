@@ -13,14 +13,13 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 )
 
 // Chunk is the size of one message of a copy.
 const Chunk = 256 << 10
 
 // maxChanged bounds the names that Packer.Changed lists.
-const maxChanged = 10
+const maxChanged = 100
 
 // Packer writes a file or folder below a root as an archive. It leaves out sockets, pipes and devices.
 type Packer struct {
@@ -32,6 +31,11 @@ type Packer struct {
 	// Skip leaves out an entry by its path below Root, and Check may refuse the bytes that a file adds. Both may be nil.
 	Skip  func(name string) bool
 	Check func(name string, info fs.FileInfo, bytes int64) error
+	// Wanted chooses the entries below Path by their names in the archive, unless it is nil. The files in Have stay out.
+	Wanted func(name string) bool
+	Have   Have
+	// MarkUnfinished marks the files that a process may still be writing, in an extended archive.
+	MarkUnfinished bool
 	// Sparse leaves out holes, and Inputs marks the unchanged files unless it is nil. Both make an extended archive.
 	Sparse bool
 	Inputs Inputs
@@ -43,8 +47,6 @@ type Packer struct {
 	Followed, Dangling []string
 	// MarkPrograms makes the files executable for which IsProgram holds.
 	MarkPrograms bool
-	// ContentOnly leaves out times and all of a mode but the run bit, so that equal folders give equal archives.
-	ContentOnly bool
 	// Changed lists some of the files that were written while Pack read them.
 	Changed []string
 
@@ -89,7 +91,7 @@ func (p *Packer) walkFrom(name string, info fs.FileInfo, visit func(string, fs.F
 	slices.Sort(names)
 	for _, base := range names {
 		child := path.Join(name, base)
-		if p.Skip != nil && p.Skip(child) {
+		if (p.Skip != nil && p.Skip(child)) || (p.Wanted != nil && !p.Wanted(p.entryName(child))) {
 			continue
 		}
 		info, err := p.Root.Lstat(child)
@@ -140,7 +142,6 @@ func (p *Packer) Pack(w io.Writer) error {
 	err := p.walk(func(name string, info fs.FileInfo) error {
 		// Only this format keeps fractions of a second, by which build tools compare files.
 		h := &tar.Header{Name: p.entryName(name), Mode: int64(info.Mode().Perm()), ModTime: info.ModTime(), Format: tar.FormatPAX}
-		p.strip(h)
 		switch {
 		case info.IsDir():
 			h.Typeflag = tar.TypeDir
@@ -159,16 +160,6 @@ func (p *Packer) Pack(w io.Writer) error {
 	return archive.Close()
 }
 
-func (p *Packer) strip(h *tar.Header) {
-	if !p.ContentOnly {
-		return
-	}
-	runs := h.Mode&0o100 != 0
-	h.ModTime, h.Mode = time.Time{}, 0o644
-	if runs {
-		h.Mode = 0o755
-	}
-}
 
 func (p *Packer) entryName(name string) string {
 	if p.top != "." {
@@ -187,19 +178,20 @@ func (p *Packer) packFile(archive *Writer, h *tar.Header, name string, open func
 	if err != nil || !info.Mode().IsRegular() {
 		return err
 	}
+	if len(p.Have) > 0 && p.Have.coversFile(EntryOf(h.Name, info), f, archive.buffer) {
+		return nil
+	}
 	h.Size, h.ModTime, h.Mode = info.Size(), info.ModTime(), int64(info.Mode().Perm())
 	if p.MarkPrograms {
 		if head, _ := io.ReadAll(io.LimitReader(f, 4)); IsProgram(head) { // AddFile reports a file that cannot be read.
 			h.Mode |= 0o111
 		}
 	}
-	p.strip(h)
 	p.Inputs.mark(h, name, f)
-	var check func(int64) error
-	if p.Check != nil {
-		check = func(bytes int64) error { return p.Check(name, info, bytes) }
+	if p.MarkUnfinished {
+		markState(h, f)
 	}
-	if err := archive.AddFile(h, f, check); err != nil {
+	if err := archive.AddFile(h, f, p.checkOf(name, info)); err != nil {
 		return err
 	}
 	if now, err := f.Stat(); err == nil && !now.ModTime().Equal(info.ModTime()) && len(p.Changed) < maxChanged {
@@ -207,3 +199,13 @@ func (p *Packer) packFile(archive *Writer, h *tar.Header, name string, open func
 	}
 	return nil
 }
+
+func (p *Packer) checkOf(name string, info fs.FileInfo) func(bytes int64) error {
+	if p.Check == nil {
+		return nil
+	}
+	return func(bytes int64) error { return p.Check(name, info, bytes) }
+}
+
+// Top returns Path without links, once the packer has walked it.
+func (p *Packer) Top() string { return p.top }

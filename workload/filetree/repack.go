@@ -59,6 +59,9 @@ func (p *Repacker) List(archive io.Reader) error {
 		if h.Typeflag == tar.TypeSymlink && (path.IsAbs(h.Linkname) || !isLocal(path.Join(path.Dir(h.Name), h.Linkname))) {
 			return fmt.Errorf("the link %.200q leads out of the folder", h.Name)
 		}
+		if h.PAXRecords[stateRecord] == stateOpen {
+			return fmt.Errorf("%w: %.200q is open for writing", ErrChanged, h.Name)
+		}
 		size, err := FileSize(h)
 		p.Bytes += min(size, math.MaxInt64-p.Bytes)
 		p.names = append(p.names, strings.Clone(h.Name))

@@ -18,7 +18,8 @@ const OwnPrefix = ".sluice-"
 func Select(w io.Writer, r io.Reader, origin, from, name string) error {
 	out, found := NewWriter(w, false), false
 	err := eachEntry(r, func(h *tar.Header, content io.Reader) error {
-		if !strings.HasPrefix(h.Name+"/", from+"/") || strings.Contains(strings.TrimPrefix(h.Name, from), "/"+OwnPrefix) {
+		moved, inside := rename(h.Name, from, name)
+		if !inside {
 			return nil
 		}
 		found = true
@@ -26,7 +27,7 @@ func Select(w io.Writer, r io.Reader, origin, from, name string) error {
 			relative, _ := filepath.Rel(path.Join("/", path.Dir(h.Name)), path.Join("/", target)) // Both are absolute.
 			h.Linkname = filepath.ToSlash(relative)
 		}
-		h.Name, h.Format = path.Join(name, strings.TrimPrefix(h.Name, from)), tar.FormatPAX
+		h.Name, h.Format = moved, tar.FormatPAX
 		if err := out.WriteHeader(h); err != nil {
 			return err
 		}
@@ -40,6 +41,38 @@ func Select(w io.Writer, r io.Reader, origin, from, name string) error {
 		return fs.ErrNotExist
 	}
 	return out.Close()
+}
+
+// rename gives a path below one folder its name below another. It returns false for other paths, and for Sluice's own files.
+func rename(name, from, to string) (string, bool) {
+	below, inside := strings.CutPrefix(name+"/", from+"/")
+	return path.Join(to, below), (inside || from == ".") && !strings.Contains("/"+below, "/"+OwnPrefix)
+}
+
+// Select narrows a source as the function Select does. A source that lacks the path sends nothing.
+func (s Source) Select(origin, from, name string) Source {
+	list := func() (List, error) {
+		all, err := s.List()
+		return all.Select(from, name), err
+	}
+	read := func(want Want, use func(io.Reader) error) error {
+		var original Want
+		if want != nil {
+			original = Want{}
+		}
+		for wanted := range want { // The loop fills a set, so order does not matter.
+			moved, _ := rename(wanted, name, from)
+			original[moved] = true
+		}
+		return Pipe(func(w io.Writer) error {
+			err := s.Read(original, func(r io.Reader) error { return Select(w, r, origin, from, name) })
+			if err == fs.ErrNotExist { // A wrapped one is the source's own failure.
+				return nil
+			}
+			return err
+		}, use)
+	}
+	return Source{Node: s.Node, List: list, Read: read}
 }
 
 // Pipe passes what write produces to read, and returns when both have ended.

@@ -1,131 +1,147 @@
 package filetree
 
 import (
-	"archive/tar"
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"io"
 	"path"
-	"strings"
+	"slices"
 )
 
-// maxUnionEntries bounds the memory of a Union to about 50 MB.
-const maxUnionEntries = 400_000
+// Source is one node's folder, on that node or in the store.
+type Source struct {
+	Node string
+	// List returns ErrNoList if the folder can only be read whole.
+	List func() (List, error)
+	// Read passes an archive to use, which has at least the wanted entries.
+	Read func(want Want, use func(io.Reader) error) error
+}
 
-// Union joins the archives of one path on several nodes, and holds no file. Equal entries appear once. An entry
-// that differs from an earlier node's goes into the folder node-NAME, at the top of the copy.
+// Union is the one folder that a job's nodes have together. Each entry follows the last attempt that wrote or deleted it.
+// If several nodes wrote it in that attempt, the first source's version has the name, and each version that differs goes
+// into the folder node-NAME at the top. Without lists, all entries count as written in one attempt.
 type Union struct {
-	// Differing lists some of those entries, by their new names.
+	// Differing lists some of the entries in such folders, by their new names.
 	Differing []string
-	// FirstSuffices accepts the first node's version if the path is one file, which has no folder for the others.
+	// FirstSuffices accepts the first source's version if the path is one file, which has no folder for the others.
 	FirstSuffices bool
+	// ForFirst makes the folder with which the first source's rank resumes. It has no folders node-NAME, and no other
+	// node's environments.
+	ForFirst bool
+	// Unbounded passes a lone source without a list through, with any number of files. Has then knows none of them.
+	Unbounded bool
+
+	sources  []Source
+	unlisted bool
+	chosen   map[string]*choice
 
 	out  *Writer
 	top  string
 	seen map[digest]unionEntry // The key is the name's digest.
 }
 
-type unionEntry struct{ shape, content digest }
-
-// NewUnion begins the joint archive.
-func NewUnion(w io.Writer) *Union {
-	return &Union{out: NewWriter(w, false), seen: map[digest]unionEntry{}}
+// choice is the newest version of an entry, and its rivals of the same attempt.
+type choice struct {
+	Entry
+	source int
+	rivals []int
 }
 
-// Close ends the joint archive.
-func (u *Union) Close() error { return u.out.Close() }
+// Add reads a source's list. After an error, the union is as before.
+func (u *Union) Add(s Source) error {
+	list, err := s.List()
+	if err != nil && !errors.Is(err, ErrNoList) {
+		return err
+	}
+	if u.chosen == nil {
+		u.chosen = map[string]*choice{}
+	}
+	for _, e := range list {
+		u.choose(e, len(u.sources))
+	}
+	u.sources = append(u.sources, s)
+	u.unlisted = u.unlisted || err != nil || len(u.chosen) > MaxEntries
+	if u.unlisted {
+		u.chosen = nil
+	}
+	return nil
+}
 
-// Has reports whether some node has sent an entry.
+func (u *Union) choose(e Entry, source int) {
+	c := u.chosen[e.Name]
+	switch {
+	case e.Rebuilt && source > 0 && (u.ForFirst || c != nil):
+	case c == nil || e.Version.supersedes(c.Version):
+		u.chosen[e.Name] = &choice{Entry: e, source: source}
+	case e.Deleted || c.Version.supersedes(e.Version):
+	case c.Deleted:
+		u.chosen[e.Name] = &choice{Entry: e, source: source}
+	case u.ForFirst || e.Version == Given || e.IsCopyOf(c.Entry) || (e.Mode.IsDir() && c.Mode.IsDir()):
+	default:
+		c.rivals = append(c.rivals, source)
+	}
+}
+
+// Listed reports whether all sources have lists.
+func (u *Union) Listed() bool { return !u.unlisted }
+
+// List returns the entries that have no rivals, with the deleted ones.
+func (u *Union) List() (list List) {
+	for _, c := range u.chosen { // The list is sorted below.
+		if len(c.rivals) == 0 {
+			list = append(list, c.Entry)
+		}
+	}
+	list.sort()
+	return list
+}
+
+// FromFirst reports whether an entry of List is the first source's.
+func (u *Union) FromFirst(name string) bool { return u.chosen[name].source == 0 }
+
+// Has reports whether some node has listed or sent an entry.
 func (u *Union) Has(name string) bool {
-	_, has := u.seen[digestOfText(path.Clean(name))]
-	return has
+	name = path.Clean(name)
+	_, sent := u.seen[digestOfText(name)]
+	return sent || (u.chosen[name] != nil && !u.chosen[name].Deleted)
 }
 
-// Add adds the archive that read passes to use. Files of equal size prove different only after they have passed,
-// so Add then calls read a second time.
-func (u *Union) Add(node string, read func(use func(io.Reader) error) error) error {
-	pass := func(visit func(*tar.Header, io.Reader) error) error {
-		return read(func(r io.Reader) error { return eachEntry(r, visit) })
+// Write writes the union as one archive. It leaves out the files of List that the receiver has; has may be nil.
+func (u *Union) Write(w io.Writer, has func(Entry) bool) error {
+	if u.unlisted && u.Unbounded && len(u.sources) == 1 {
+		return u.sources[0].Read(nil, func(r io.Reader) error {
+			_, err := io.Copy(w, r)
+			return err
+		})
 	}
-	again := map[digest]bool{}
-	err := pass(func(h *tar.Header, content io.Reader) error {
-		if u.top == "" {
-			u.top = h.Name
-		}
-		key := digestOfText(h.Name)
-		earlier, known := u.seen[key]
-		switch {
-		case !known:
-			return u.write(h, content)
-		case earlier.shape != shapeOf(h):
-			return u.writeApart(node, h, content)
-		}
-		sum, err := u.copy(io.Discard, content)
-		if sum != earlier.content {
-			again[key] = true
-		}
-		return err
-	})
-	if err != nil || len(again) == 0 {
-		return err
-	}
-	return pass(func(h *tar.Header, content io.Reader) error {
-		if !again[digestOfText(h.Name)] {
-			return nil
-		}
-		return u.writeApart(node, h, content)
-	})
-}
-
-func shapeOf(h *tar.Header) digest {
-	return digestOfText(fmt.Sprintf("%c %d %s %s", h.Typeflag, h.Size, h.PAXRecords[sizeRecord], h.Linkname))
-}
-
-func (u *Union) copy(w io.Writer, content io.Reader) (digest, error) {
-	sum := sha256.New()
-	_, err := io.CopyBuffer(io.MultiWriter(w, sum), content, u.out.buffer)
-	return digest(sum.Sum(nil)), err
-}
-
-func (u *Union) write(h *tar.Header, content io.Reader) error {
-	if len(u.seen) >= maxUnionEntries {
-		return errors.New("the nodes have too many files for one copy")
-	}
-	h.Format = tar.FormatPAX
-	if err := u.out.WriteHeader(h); err != nil {
-		return err
-	}
-	sum, err := u.copy(u.out, content)
-	u.seen[digestOfText(h.Name)] = unionEntry{shapeOf(h), sum}
-	return err
-}
-
-// writeApart writes an entry into its node's folder.
-func (u *Union) writeApart(node string, h *tar.Header, content io.Reader) error {
-	if h.Name == u.top && h.Typeflag == tar.TypeReg && u.FirstSuffices {
-		u.Differing = []string{strings.ToValidUTF8(h.Name, "?")}
-		return nil
-	}
-	below := path.Join("node-"+node, strings.TrimPrefix(h.Name, u.top+"/"))
-	if h.Name == u.top || h.Typeflag == tar.TypeDir || u.Has(path.Join(u.top, below)) {
-		return fmt.Errorf("%s differs from that of an earlier node", h.Name)
-	}
-	name := u.top
-	for part := range strings.SplitSeq(path.Dir(below), "/") {
-		if name = path.Join(name, part); u.Has(name) {
+	u.out, u.seen = NewWriter(w, false), map[digest]unionEntry{}
+	for i, s := range u.sources {
+		want := u.wantFrom(i, has)
+		if want != nil && len(want) == 0 {
 			continue
 		}
-		if err := u.write(&tar.Header{Typeflag: tar.TypeDir, Name: name, Mode: 0o755, ModTime: h.ModTime}, strings.NewReader("")); err != nil {
+		if err := u.join(s, want); err != nil {
 			return err
 		}
 	}
-	if target := path.Join(path.Dir(h.Name), h.Linkname); h.Typeflag == tar.TypeSymlink && !path.IsAbs(h.Linkname) {
-		h.Linkname = strings.Repeat("../", strings.Count(below, "/")) + strings.TrimPrefix(target, u.top+"/")
+	return u.out.Close()
+}
+
+// wantFrom returns nil if the lists name nothing, so that a source can say why it lacks the path.
+func (u *Union) wantFrom(source int, has func(Entry) bool) Want {
+	if len(u.chosen) == 0 {
+		return nil
 	}
-	h.Name = path.Join(u.top, below)
-	if len(u.Differing) < maxChanged {
-		u.Differing = append(u.Differing, strings.ToValidUTF8(h.Name, "?"))
+	want := Want{}
+	for name, c := range u.chosen { // The loop fills a set, so order does not matter.
+		if c.Deleted || (c.source != source && !slices.Contains(c.rivals, source)) {
+			continue
+		}
+		if has != nil && c.IsFile() && len(c.rivals) == 0 && has(c.Entry) {
+			name = path.Dir(name)
+		}
+		for ; u.chosen[name] != nil && !want[name]; name = path.Dir(name) {
+			want[name] = true
+		}
 	}
-	return u.write(h, content)
+	return want
 }

@@ -43,6 +43,9 @@ type Unpacker struct {
 	// KeepEdits lets no unchanged input replace a file with other content. Kept lists those files.
 	KeepEdits bool
 	Kept      []string
+	// Changed lists the files that changed while the sender read them; the archive's reader may set it at its end. Open lists
+	// some that were open for writing. Neither kind replaces a whole file, and Spared lists the files that stayed for that.
+	Changed, Open, Spared []string
 	// Inputs gets the copy's files, unless it is nil.
 	Inputs Inputs
 	// WindowsNames escapes the names that Windows forbids. Renamed is the first of the new names.
@@ -67,6 +70,8 @@ type Unpacker struct {
 	inputs  []entry
 	durable bool
 
+	present   map[string]int64 // It holds the sizes of the files that Compare has found, and that have not arrived.
+	states    map[digest]string
 	unchanged map[digest]bool // The keys stand for the names that the sender has marked as inputs.
 	unmarked  bool            // The sender does not know its inputs.
 }
@@ -92,18 +97,11 @@ func (u *Unpacker) remember(list *[]entry, h *tar.Header) error {
 
 // Unpack reads r to its end, so r can refuse a damaged archive with its last read.
 func (u *Unpacker) Unpack(r io.Reader) error {
-	u.unchanged = map[digest]bool{}
-	if u.WindowsNames {
-		u.Name = windowsName(u.Name)
-	}
-	parent, target := path.Clean(u.Path), ""
-	if info, err := u.Root.Stat(parent); err != nil || !info.IsDir() {
-		if !strings.HasSuffix(u.Path, "/") {
-			parent, target = path.Dir(parent), parent
-		}
-		if err := u.Root.MkdirAll(parent, 0o755); err != nil {
-			return err
-		}
+	u.unchanged, u.states = map[digest]bool{}, map[digest]string{}
+	u.Name = u.localName(u.Name)
+	parent, _ := u.locate(".")
+	if err := u.Root.MkdirAll(parent, 0o755); err != nil {
+		return err
 	}
 	staging := path.Join(parent, StagingPrefix+rand.Text())
 	if err := u.Root.Mkdir(staging, 0o700); err != nil {
@@ -111,12 +109,12 @@ func (u *Unpacker) Unpack(r io.Reader) error {
 	}
 	defer u.Root.RemoveAll(staging)
 	name, err := u.extract(r, staging)
-	if err != nil {
+	if err != nil || name == "" {
 		return err
 	}
-	u.Target = target
-	if target == "" {
-		u.Target = path.Join(parent, name)
+	_, u.Target = u.locate(name)
+	for i, open := range u.Open {
+		u.Open[i] = path.Join(u.Target, open)
 	}
 	from := path.Join(staging, staged)
 	if err := u.merge(from, u.Target, func(_, _ string) error { return nil }); err != nil { // A dry run finds conflicts first.
@@ -125,7 +123,12 @@ func (u *Unpacker) Unpack(r io.Reader) error {
 	u.recordInputs(from)
 	created := map[string]bool{}
 	err = u.merge(from, u.Target, func(file, to string) error {
-		if u.isEdited(path.Clean("."+strings.TrimPrefix(file, from)), file, to) {
+		below := path.Clean("." + strings.TrimPrefix(file, from))
+		if u.isHalfWritten(below, name, file, to) {
+			u.Spared = append(u.Spared, to)
+			return nil
+		}
+		if u.isEdited(below, file, to) {
 			u.Kept = append(u.Kept, to)
 			return nil
 		}
@@ -139,7 +142,23 @@ func (u *Unpacker) Unpack(r io.Reader) error {
 	return nil
 }
 
-// extract fills the staging folder, and returns the name of the archive's file or folder.
+// locate returns the folder that gets an archive's file or folder, and its path there.
+func (u *Unpacker) locate(top string) (parent, target string) {
+	parent = path.Clean(u.Path)
+	if info, err := u.Root.Stat(parent); (err == nil && info.IsDir()) || strings.HasSuffix(u.Path, "/") {
+		return parent, path.Join(parent, top)
+	}
+	return path.Dir(parent), parent
+}
+
+func (u *Unpacker) localName(name string) string {
+	if u.WindowsNames {
+		return windowsName(name)
+	}
+	return name
+}
+
+// extract fills the staging folder, and returns the name of the archive's file or folder. That is "" for one file that the destination has.
 func (u *Unpacker) extract(r io.Reader, staging string) (top string, err error) {
 	root, err := u.Root.OpenRoot(staging)
 	if err != nil {
@@ -158,6 +177,8 @@ func (u *Unpacker) extract(r io.Reader, staging string) (top string, err error) 
 			return err
 		}
 		u.noteInput(h)
+		u.noteState(h)
+		delete(u.present, h.Name)
 		return u.add(root, h, content, buffer)
 	})
 	if err != nil {
@@ -166,7 +187,7 @@ func (u *Unpacker) extract(r io.Reader, staging string) (top string, err error) 
 	if _, err := io.Copy(io.Discard, r); err != nil {
 		return "", err
 	}
-	if top == "" {
+	if _, had := u.present["."]; top == "" && !had {
 		return "", errors.New("the archive is empty")
 	}
 	return top, u.addLinks(root)
@@ -298,6 +319,9 @@ func (u *Unpacker) addLinks(staging *os.Root) error {
 		}
 	}
 	for _, name := range made {
+		if _, had := u.present[(&Packer{Root: root}).resolve(name)]; had {
+			continue
+		}
 		if _, err := root.Stat(name); err != nil && u.LocalLinks {
 			u.Skipped = append(u.Skipped, name)
 			if err := root.Remove(name); err != nil {

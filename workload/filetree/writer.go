@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"encoding/binary"
 	"fmt"
+	"hash"
 	"io"
 	"os"
 	"strconv"
@@ -16,6 +17,8 @@ const (
 	// inputRecord is "true" for a file or link that is as the job got it. It is "false" for the job's own, and
 	// absent if the node does not know.
 	inputRecord = "SLUICE.input"
+	// stateRecord marks a file that a running job may not have finished.
+	stateRecord = "SLUICE.state"
 )
 
 func setRecord(h *tar.Header, key, value string) {
@@ -31,6 +34,7 @@ type Writer struct {
 	sparse bool
 	buffer []byte
 	cutter Cutter
+	sum    hash.Hash32 // It gets the content of files, unless it is nil.
 }
 
 // Cutter is a destination that cuts an archive into pieces.
@@ -75,7 +79,11 @@ func (w *Writer) AddFile(h *tar.Header, f *os.File, check func(bytes int64) erro
 				return err
 			}
 		}
-		n, err := io.CopyBuffer(w, io.NewSectionReader(f, e.Offset, e.Length), w.buffer)
+		var content io.Reader = io.NewSectionReader(f, e.Offset, e.Length)
+		if w.sum != nil {
+			content = io.TeeReader(content, w.sum)
+		}
+		n, err := io.CopyBuffer(w, content, w.buffer)
 		if err != nil {
 			return err
 		}

@@ -44,6 +44,8 @@ const (
 	TariffDocuments    Behaviour = "tariff-documents"
 	UntriedPools       Behaviour = "untried-pools"
 	FixedDataShares    Behaviour = "fixed-data-shares"
+	SeparateFolders    Behaviour = "separate-folders"
+	CopiedEnvironments Behaviour = "copied-environments"
 	ArrivalOrder       Behaviour = "arrival-order"
 	NodeIncidents      Behaviour = "node-incidents"
 )
@@ -93,6 +95,8 @@ var Entries = []Entry{
 	{TariffDocuments, 13, "tariff list and remove mean Tariff documents unless they have --site or --on", "use sluice policy get or delete"},
 	{UntriedPools, 14, "an edit of a pool or wallet reaches all miners at once, without a trial", "expect one device to try it first"},
 	{FixedDataShares, 14, "one tenant may take all room of the store on the servers", "give large tenants limits.data"},
+	{SeparateFolders, 14, "each node of a job resumes with the files of its own rank alone", "set gang.files"},
+	{CopiedEnvironments, 14, "the copies and results of a job with a set-up hold its Python environments", "give each step its own set-up"},
 	{ArrivalOrder, 14, "equal jobs start by their wait, whatever their time limits", "order jobs with after or a priority"},
 	{NodeIncidents, 14, "the key of an incident of ASICs names their node, and no rack", "match such keys by their beginning"},
 }

@@ -49,8 +49,12 @@ func Read(ctx context.Context, get Get, tree workload.Tree, use func(io.Reader) 
 	if err != nil {
 		return err
 	}
+	return manifest.read(ctx, get, use)
+}
+
+func (m Manifest) read(ctx context.Context, get Get, use func(io.Reader) error) error {
 	ctx, cancel := context.WithCancel(ctx)
-	r := &reader{ctx: ctx, get: get, left: manifest, current: &download{}}
+	r := &reader{ctx: ctx, get: get, left: m, current: &download{}}
 	defer r.fetching.Wait()
 	defer cancel()
 	for range parallel - 1 {

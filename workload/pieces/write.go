@@ -54,6 +54,7 @@ type cutter struct {
 	fail    context.CancelCauseFunc
 	put     Put
 	current []byte
+	written int64
 	free    chan []byte
 	pieces  []*Piece
 	sending sync.WaitGroup
@@ -86,6 +87,7 @@ func (c *cutter) Write(p []byte) (int, error) {
 			c.cut()
 		}
 	}
+	c.written += int64(len(p))
 	return len(p), nil
 }
 
@@ -94,12 +96,10 @@ func (c *cutter) cut() {
 	if len(c.current) == 0 || c.ctx.Err() != nil {
 		return
 	}
-	if len(c.pieces) == MaxCount {
-		c.fail(workload.Errorf(workload.Invalid, "the files need more than %d pieces", MaxCount).Hint("split them into several data sets"))
+	data, piece := c.current, &Piece{Size: int64(len(c.current))}
+	if !c.add(piece) {
 		return
 	}
-	data, piece := c.current, &Piece{Size: int64(len(c.current))}
-	c.pieces = append(c.pieces, piece)
 	c.sending.Go(func() {
 		var err error
 		if piece.ID, err = c.put(c.ctx, sha256.Sum256(data), data); err != nil {
@@ -108,4 +108,14 @@ func (c *cutter) cut() {
 		c.free <- data[:0]
 	})
 	c.current = <-c.free
+}
+
+// add lists a piece, unless the manifest is full.
+func (c *cutter) add(piece *Piece) bool {
+	if len(c.pieces) == MaxCount {
+		c.fail(workload.Errorf(workload.Invalid, "the files need more than %d pieces", MaxCount).Hint("split them into several data sets"))
+		return false
+	}
+	c.pieces = append(c.pieces, piece)
+	return true
 }

@@ -7,25 +7,45 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/sluice-project/sluice/agent/runner"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/transfer"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
+	"github.com/sluice-project/sluice/workload/filetree"
+	"github.com/sluice-project/sluice/workload/pieces"
 	"github.com/sluice-project/sluice/workload/training"
 )
 
 // uploadCopy sends this node's part of a copy, or tells the leader that its files are gone.
 func (fm *Manager) uploadCopy(ctx context.Context, order workload.CopyOrder) error {
 	return inTurn(ctx, fm.transfers.uploads, func() error {
-		upload, err := fm.dataStore().Open(ctx, &pb.OpenUploadRequest{Dir: order.Dir, Upload: order.Upload})
-		if err != nil {
-			return err
+		store := fm.dataStore()
+		open := func(tree workload.Tree) (*pieces.Files, error) {
+			return pieces.OpenFiles(ctx, store.Getter(tree), tree)
 		}
+		copier := &runner.Copier{Order: order, Now: time.Now, Open: open}
+		var upload *transfer.Upload
 		done := &pb.FinishUploadRequest{}
-		done.Manifest, err = upload.Write(ctx, func(w io.Writer) error { return fm.packCopy(w, order, done) })
-		if errors.Is(err, runner.ErrStepGone) || errors.Is(err, runner.ErrFolderGone) {
-			fm.Log.Warn("a job's files get no copy in the store", "job", order.Job, "error", err)
+		err := copier.Retry(func() (err error) {
+			if upload, err = store.Open(ctx, &pb.OpenUploadRequest{Dir: order.Dir, Upload: order.Upload}); err != nil {
+				return err
+			}
+			copier.Stored = upload.Stored
+			done.Manifest, err = upload.Write(ctx, func(w io.Writer) error { return fm.packCopy(w, copier, done) })
+			return err
+		})
+		for _, s := range copier.Saves {
+			path, series := strings.ToValidUTF8(s.Path, "?"), strings.ToValidUTF8(s.Series, "?")
+			done.Saves = append(done.Saves, &pb.SaveState{Path: path, Series: series, Held: s.Held, Recent: s.Recent})
+		}
+		if errors.Is(err, runner.ErrStepGone) || errors.Is(err, runner.ErrFolderGone) || errors.Is(err, runner.ErrUnsettled) {
+			if !order.Running || errors.Is(err, runner.ErrUnsettled) { // Most jobs leave their checkpoint directory empty.
+				fm.Log.Warn("a job's files get no copy in the store", "job", order.Job, "error", err)
+			}
 			done.Manifest = ""
 		} else if err != nil {
 			return err
@@ -36,14 +56,14 @@ func (fm *Manager) uploadCopy(ctx context.Context, order workload.CopyOrder) err
 }
 
 // packCopy writes the archive of a copy. It notes in done which checkpoint that holds.
-func (fm *Manager) packCopy(w io.Writer, order workload.CopyOrder, done *pb.FinishUploadRequest) error {
+func (fm *Manager) packCopy(w io.Writer, copier *runner.Copier, done *pb.FinishUploadRequest) error {
+	order := copier.Order
 	if order.Kind == workload.CopyFolder {
 		folder, err := fm.folderOf(order.Job, order.Tenant, order.Account, order.Root)
 		if err != nil {
 			return err
 		}
-		folder.Sparse = true
-		return folder.Pack(w)
+		return copier.PackFolder(w, folder)
 	}
 	saves, err := fm.openSaves(checkpointDir{Job: order.Job, Tenant: order.Tenant, Dir: order.CheckpointDir,
 		Account: order.Account, Root: order.Root, Groups: order.Groups})
@@ -52,10 +72,7 @@ func (fm *Manager) packCopy(w io.Writer, order workload.CopyOrder, done *pb.Fini
 	}
 	defer saves.Close()
 	if order.Kind == workload.CopyDirectory {
-		if saves.Empty() { // A replaced disk must not replace the copy.
-			return runner.ErrFolderGone
-		}
-		return saves.Pack(w)
+		return copier.PackSaves(w, saves)
 	}
 	epoch, found := training.EpochDir(order.Epoch), false
 	err = inEpoch(saves, epoch, func(root *os.Root, markers training.Markers) error {
@@ -111,7 +128,9 @@ func (fm *Manager) restorerFor(order workload.TrainOrder) (runner.Restorer, erro
 		Order:     &order,
 		Folder:    folder,
 		OpenSaves: func() (*runner.Saves, error) { return fm.openSaves(checkpointDirOf(order)) },
-		Read:      func(tree workload.Tree, use func(io.Reader) error) error { return store.Read(fm.Context(), tree, use) },
+		Node:      fm.Name,
+		Holder:    func(node workload.NodeID) filetree.Source { return fm.holderSource(order, node) },
+		Stored:    func(part workload.NodeTree) filetree.Source { return store.Source(fm.Context(), part) },
 	}, err
 }
 
@@ -161,4 +180,15 @@ func (fm *Manager) restoreStep(restorer runner.Restorer, epoch workload.Epoch) e
 		}
 	}
 	return nil
+}
+
+// readResult passes the working directory of an earlier job to use, as job cp would bring it.
+func (fm *Manager) readResult(ctx context.Context, in workload.Input, use func(io.Reader) error) error {
+	union := filetree.Union{Unbounded: true}
+	for _, part := range append([]workload.NodeTree{{Tree: in.Tree}}, in.Others...) {
+		if err := union.Add(fm.dataStore().Source(ctx, part).Select(workload.JobDir, workload.WorkPart, workload.WorkPart)); err != nil {
+			return err
+		}
+	}
+	return filetree.Pipe(func(w io.Writer) error { return union.Write(w, nil) }, use)
 }

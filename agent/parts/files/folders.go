@@ -39,13 +39,26 @@ func (fm *Manager) fetchFiles(order workload.TrainOrder) error {
 	} else if err != nil {
 		return err
 	}
-	folder, err := fm.folderOf(order.Job, order.Spec.Default().Tenant, order.Account, order.Root)
-	if err != nil || folder.HasCopy(order.Attempt) || !reconcile.FolderMoves(&order, fm.Name) {
+	restorer, err := fm.restorerFor(order)
+	if err != nil || restorer.Folder.HasCopy(order.Attempt) || !reconcile.FolderMoves(&order, fm.Name) {
 		return nil // After an error, the start fails for the same reason.
 	}
-	return fm.fetchWithRetries(order, &pb.CheckpointRead{Folder: true}, func(archive io.Reader) error {
-		return folder.Receive(order.Attempt, archive, order.Disk)
-	})
+	return fm.fetchWithRetries(order, restorer.FetchFolder)
+}
+
+// holderSource reads a job's folder on another node.
+func (fm *Manager) holderSource(order workload.TrainOrder, node workload.NodeID) filetree.Source {
+	list := func() (list filetree.List, err error) {
+		err = fm.readFromNode(order, &pb.CheckpointRead{Folder: true, Holder: string(node), List: true}, func(r io.Reader) (err error) {
+			list, err = filetree.ReadList(r)
+			return err
+		})
+		return list, err
+	}
+	read := func(want filetree.Want, use func(io.Reader) error) error {
+		return fm.readFromNode(order, &pb.CheckpointRead{Folder: true, Holder: string(node), Want: want.Bytes()}, use)
+	}
+	return filetree.Source{Node: string(node), List: list, Read: read}
 }
 
 func (fm *Manager) fetchCheckpointDir(order workload.TrainOrder) error {
@@ -57,9 +70,8 @@ func (fm *Manager) fetchCheckpointDir(order workload.TrainOrder) error {
 		return err
 	}
 	defer saves.Close()
-	return fm.fetchWithRetries(order, &pb.CheckpointRead{Folder: true, WholeDir: true}, func(archive io.Reader) error {
-		return saves.Receive(archive, fm.Runner.Room(order.Disk))
-	})
+	receive := func(archive io.Reader) error { return saves.Receive(archive, fm.Runner.Room(order.Disk)) }
+	return fm.fetchWithRetries(order, func() error { return fm.readFromNode(order, &pb.CheckpointRead{Folder: true, WholeDir: true}, receive) })
 }
 
 // sendCheckpointDir answers the request of fetchCheckpointDir, and returns the archive's digest.
@@ -73,12 +85,12 @@ func (v *visit) sendCheckpointDir(job workload.JobID, req *pb.JobFiles) ([]byte,
 	return filetree.Send(saves.Pack, v.sendOutput)
 }
 
-// fetchWithRetries passes a holder's archive to receive. Files that cannot be had any more are no error: the
+// fetchWithRetries repeats fetch while a holder is away. Files that cannot be had any more are no error: the
 // job goes on, and its start reports the loss.
-func (fm *Manager) fetchWithRetries(order workload.TrainOrder, req *pb.CheckpointRead, receive func(io.Reader) error) error {
+func (fm *Manager) fetchWithRetries(order workload.TrainOrder, fetch func() error) error {
 	var failing time.Time
 	for {
-		err := fm.readFromNode(order, req, receive)
+		err := fetch()
 		if failing.IsZero() {
 			failing = time.Now()
 		}

@@ -1,7 +1,6 @@
 package files
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -369,16 +368,4 @@ func writeCheckpoint(out io.Writer, saves *runner.Saves, req *pb.CheckpointRead)
 		err = errors.New("the checkpoint is no longer there")
 	}
 	return err
-}
-
-// outputWriter sends what is written as a session's output.
-type outputWriter struct{ v *visit }
-
-func (w outputWriter) Write(p []byte) (int, error) {
-	for chunk := range slices.Chunk(p, filetree.Chunk) {
-		if err := w.v.stream.Send(&pb.VisitReply{Body: &pb.VisitReply_Output{Output: bytes.Clone(chunk)}}); err != nil {
-			return 0, err
-		}
-	}
-	return len(p), nil
 }

@@ -78,10 +78,8 @@ func (fm *Manager) beginFolder(s *part.Start) error {
 		return err
 	}
 	holder := order.FolderHolder(slices.Index(training.Nodes(order.Devices), fm.Name))
-	if order.Recover {
-		if err := folder.Recover(order.Attempt); err != nil {
-			return fmt.Errorf("the job's earlier folder: %w", err)
-		}
+	if err := folder.Recover(order.Attempt, order.Recover); err != nil {
+		return fmt.Errorf("the job's earlier folder: %w", err)
 	}
 	first := (holder == "" || order.InheritsFolder) && !order.Recover
 	found, err := folder.Begin(order.Attempt, first, s.Spec.Code)
@@ -92,6 +90,10 @@ func (fm *Manager) beginFolder(s *part.Start) error {
 		return fmt.Errorf("the job's folder: %w", err)
 	}
 	s.Spec.Folder = folder.Dir
+	s.Spec.Notice += folder.TakeNotice()
+	if err := folder.RecordStart(&order, fm.Name, s.Local.Epoch, found); err != nil {
+		fm.Log.Warn("a job's files are not listed", "job", order.Job, "error", err)
+	}
 	switch {
 	case order.Restore != nil && order.Restore.Loss != "" && found != runner.FoundOwn:
 		s.FilesLost = order.Restore.Loss

@@ -140,7 +140,7 @@ func (fm *Manager) fetchInput(ctx context.Context, order workload.FetchOrder) er
 		if !order.Result {
 			return fm.Runner.AddSet(ctx, order.Input, order.Disk, fm.dataStore().Getter(order.Tree))
 		}
-		return fm.Runner.AddInput(order.Input, order.Disk, func(use func(io.Reader) error) error { return fm.dataStore().Read(ctx, order.Tree, use) })
+		return fm.Runner.AddInput(order.Input, order.Disk, func(use func(io.Reader) error) error { return fm.readResult(ctx, order.Input, use) })
 	})
 	if err == nil {
 		fm.stored.stale.Store(true)

@@ -62,14 +62,30 @@ func (v *visit) copyFiles(req *pb.JobFiles, end *pb.VisitEnd) error {
 		}
 		run = filepath.Base(dir)
 	}
-	folder.Sparse = req.GetExtended()
-	packer := &filetree.Packer{Name: filetree.NameOf(req.GetPath()), Sparse: req.GetExtended()}
+	folder.Sparse, folder.Wanted = req.GetExtended(), filetree.ReadWant(req.GetWant())
+	packer := &filetree.Packer{Name: filetree.NameOf(req.GetPath()), Sparse: folder.Sparse, Wanted: folder.Wanted}
+	packer.Have = filetree.ReadHave(req.GetHave())
+	packer.Skip = func(name string) bool { return strings.HasPrefix(path.Base(name), runner.OwnPrefix) }
+	if _, err := fm.LiveRun(uint64(job), req.GetAttempt()); err == nil {
+		packer.MarkUnfinished = req.GetExtended()
+	}
+	var versions runner.Versions
+	if req.GetList() && req.GetAction() == wire.ReadFiles {
+		versions = folder.Versions()
+	}
 	send := func(root *os.Root, name string) error {
 		packer.Root, packer.Path, packer.Aliases = root, name, runner.AliasesOf(root)
-		return v.sendFiles(packer, end)
+		if !req.GetList() {
+			return v.sendFiles(packer, end)
+		}
+		part, _, _ := workload.SplitJobPath(req.GetPath()) // The path of a checkpoint has no versions.
+		return v.sendList(func() (filetree.List, error) { return versions.ListPath(part, packer) }, end)
 	}
 	switch req.GetAction() {
 	case wire.MoveFolder:
+		if req.GetList() {
+			return v.sendList(folder.List, end)
+		}
 		end.Sha256, err = filetree.Send(folder.Pack, v.sendOutput)
 		return err
 	case wire.MoveDir:
@@ -132,13 +148,27 @@ func (fm *Manager) inCheckpoint(job workload.JobID, req *pb.JobFiles, use func(*
 }
 
 func (v *visit) sendOutput(piece []byte) error {
-	_, err := outputWriter{v}.Write(piece)
+	return v.stream.Send(&pb.VisitReply{Body: &pb.VisitReply_Output{Output: piece}})
+}
+
+// sendList sends a list in place of an archive. Too many files give an empty answer.
+func (v *visit) sendList(listFiles func() (filetree.List, error), end *pb.VisitEnd) error {
+	list, err := listFiles()
+	write := list.Write
+	if errors.Is(err, filetree.ErrNoList) {
+		write = func(io.Writer) error { return nil }
+	} else if err != nil {
+		return err
+	}
+	if err := v.stream.Send(&pb.VisitReply{Body: &pb.VisitReply_TotalBytes{}}); err != nil {
+		return err
+	}
+	end.Sha256, err = filetree.Send(write, v.sendOutput)
 	return err
 }
 
 // sendFiles sends the size of a file or folder, and then its archive.
 func (v *visit) sendFiles(packer *filetree.Packer, end *pb.VisitEnd) error {
-	packer.Skip = func(name string) bool { return strings.HasPrefix(path.Base(name), runner.OwnPrefix) }
 	total, err := packer.Size()
 	if err != nil {
 		return err

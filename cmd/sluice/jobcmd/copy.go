@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -34,7 +35,7 @@ func copyCommand(a *command.App) *cobra.Command {
 		Long: "Copy a file or a folder, as cp -r does. One side is JOB:PATH, where PATH is relative to\n" +
 			"the job's working directory, and ~ is its home. JOB: alone is all that the directory holds.\n" +
 			"The destination changes only after all of the copy has arrived with the right digest.\n" +
-			"A file that the job never changed replaces none of yours.\n\n" +
+			"Only changed files travel. A file that the job never changed, or is still writing,\nreplaces none of yours.\n\n" +
 			sweepHelp + "\nEach job of an array gets the folder DESTINATION/ID_INDEX.",
 		Example: "  sluice job cp train:out/model.pt .\n  sluice job cp train: results\n  sluice job cp --checkpoint train: .\n  sluice job cp data.csv train:",
 		Args:    command.Arguments("SOURCE", "DESTINATION"),
@@ -76,7 +77,12 @@ func (o copyOptions) copy(ctx context.Context, a *command.App, source, destinati
 	copyJob := func(job, local string) error {
 		return showCopy(a, func(show client.Progress) (client.Copied, error) {
 			if download {
-				return c.CopyFromJob(ctx, &sluicev1.ReadJobFilesRequest{Id: job, Path: fromPath, Node: o.node, Checkpoint: o.checkpoint}, local, show)
+				req := &sluicev1.ReadJobFilesRequest{Id: job, Path: fromPath, Node: o.node, Checkpoint: o.checkpoint}
+				copied, err := c.CopyFromJob(ctx, req, local, show)
+				if err == nil && o.checkpoint && fromPath == "" && copied.Bytes+copied.Reused == 0 {
+					fmt.Fprintf(a.Err, "warning: the job has saved nothing in $SLUICE_CHECKPOINT_DIR; omit --checkpoint to copy its folder\n")
+				}
+				return copied, err
 			}
 			copied, err := c.CopyToJob(ctx, source, &sluicev1.JobFiles{Id: job, Path: toPath, Node: o.node}, show)
 			copied.Target = job + ":" + toPath
@@ -168,6 +174,9 @@ func showCopy(a *command.App, run func(client.Progress) (client.Copied, error)) 
 	}
 	warn(copied.Skipped, "link", "left out %s to something outside the copy, such as %s")
 	warn(copied.Kept, "file", "kept your version of %s, such as %s; copy into a new folder to get the job's")
+	warn(copied.Spared, "file", "kept your version of %s that the job is writing, such as %s; copy again later")
+	halves := slices.DeleteFunc(copied.Open, func(name string) bool { return slices.Contains(copied.Spared, name) })
+	warn(halves, "file", "got only a part of %s that the job is writing, such as %s; copy again later")
 	warn(copied.Followed, "link", "followed %s to a file outside the copy, such as %s")
 	warn(copied.Dangling, "link", "%s may lead nowhere in the job, such as %s; copy the target too")
 	if len(copied.Differing) > 0 {
@@ -176,6 +185,13 @@ func showCopy(a *command.App, run func(client.Progress) (client.Copied, error)) 
 	if copied.Renamed != "" {
 		fmt.Fprintf(a.Err, "warning: changed the names that Windows forbids, such as %s\n", cli.Clean(copied.Renamed))
 	}
-	fmt.Fprintf(a.Err, "copied %s to %s, and verified it\n", workload.FormatBytes(copied.Bytes), cli.Clean(copied.Target))
+	if copied.Reused > 0 {
+		fmt.Fprintf(a.Err, "%s had not changed\n", workload.FormatBytes(copied.Reused))
+	}
+	verdict := ", and verified it"
+	if len(copied.Changed)+len(halves)+len(copied.Spared) > 0 {
+		verdict = ""
+	}
+	fmt.Fprintf(a.Err, "copied %s to %s%s\n", workload.FormatBytes(copied.Bytes), cli.Clean(copied.Target), verdict)
 	return nil
 }

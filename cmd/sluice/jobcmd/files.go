@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -187,7 +189,14 @@ func addFilesLines(l *output.Lines, j *sluicev1.Job) {
 			l.Add("files", "%s on %s", workload.FormatBytes(f.GetBytes()), f.GetNode())
 		}
 	}
+	if why := j.GetUnsafe(); why != "" {
+		l.Add("safe", "nothing would outlive the job's nodes: %s", why)
+	}
 	for _, c := range j.GetSafe() {
+		if c.GetRunning() {
+			l.Add("safe", "%s", describeRunningCopy(c))
+			continue
+		}
 		l.Add("safe", "%s of attempt %d is in the store, %s", describeCopy(c), c.GetAttempt(), workload.FormatBytes(c.GetBytes()))
 	}
 	if warning := j.GetDiskWarning(); warning != "" {
@@ -219,4 +228,13 @@ func describeCopy(c *sluicev1.SafeCopy) string {
 		return "the checkpoint directory"
 	}
 	return "the " + c.GetKind()
+}
+
+func describeRunningCopy(c *sluicev1.SafeCopy) string {
+	at := time.UnixMilli(c.GetCopiedMs()).UTC().Format(time.DateTime)
+	text := fmt.Sprintf("%s as of %s UTC is in the store, %s", describeCopy(c), at, workload.FormatBytes(c.GetBytes()))
+	if held := c.GetHeld(); len(held) > 0 {
+		text += "; the job was still writing " + cli.Clean(strings.TrimPrefix(held[0], workload.WorkPart+"/"))
+	}
+	return text
 }

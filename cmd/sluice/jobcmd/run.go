@@ -34,6 +34,7 @@ import (
 
 type runOptions struct {
 	gpus, perNode, attempts                                     int
+	files                                                       string
 	name, tenant, bid, time, grace, image, checkpointDir, array string
 	env, secrets, models, mounts, include, data, after          []string
 	detach, dryRun, print                                       bool
@@ -74,6 +75,7 @@ func RunCommand(a *command.App) *cobra.Command {
 	flags.SetInterspersed(false)
 	flags.IntVar(&o.gpus, "gpus", 1, "number of GPUs")
 	flags.IntVar(&o.perNode, "per-node", 0, "exact number of GPUs on each node; 0 = any spread; default: one node if they fit")
+	flags.StringVar(&o.files, "files", "", "shared: each node resumes with the files of all; separate: with its own; default: shared")
 	flags.StringSliceVar(&o.models, "model", nil, "acceptable GPU model: its name in sluice gpu list, or whole words of it")
 	flags.StringVar(&o.name, "name", "", "the job's name; default: the folder's")
 	flags.StringVar(&o.tenant, "tenant", "", "the tenant that owns the job")
@@ -273,7 +275,7 @@ func (o runOptions) buildSpec(getenv func(string) string, folder string, argv []
 		"kind":       "Job",
 		"name":       cmp.Or(o.name, jobNameFromFolder(folder)),
 		"tenant":     o.tenant,
-		"gang":       dropEmptyValues(map[string]any{"gpus": o.gpus, "perNode": o.perNode, "models": o.models}),
+		"gang":       dropEmptyValues(map[string]any{"gpus": o.gpus, "perNode": o.perNode, "models": o.models, "files": o.files}),
 		"run":        dropEmptyValues(map[string]any{"command": argv[:1], "image": o.image, "mounts": o.mounts, "data": o.data, "results": o.after}),
 		"checkpoint": dropEmptyValues(map[string]any{"dir": o.checkpointDir, "grace": o.grace, "from": o.from}),
 		"value":      dropEmptyValues(map[string]any{"bid": o.bid}),
@@ -331,7 +333,8 @@ func attributeErrorToFlagOf(verb string, err error) error {
 
 // flagByDocumentKey maps each key of the generated job document to the flag of `sluice run` that sets it.
 var flagByDocumentKey = map[string]string{
-	"name": "--name", "tenant": "--tenant", "gang.gpus": "--gpus", "gang.perNode": "--per-node", "run.image": "--image",
+	"gang.files": "--files",
+	"name":       "--name", "tenant": "--tenant", "gang.gpus": "--gpus", "gang.perNode": "--per-node", "run.image": "--image",
 	"checkpoint.dir": "--checkpoint-dir", "checkpoint.grace": "--grace", "value.bid": "--bid", "limits.time": "--time",
 	"gang.models": "--model", "run.mounts": "--mount", "limits.attempts": "--attempts", "array": "--array", "array.indices": "--array",
 	"array.parallel": "--array", "value.priority": "--priority", "value.deadline": "--deadline",

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -93,7 +94,7 @@ func (d *Data) changedWants(v *state.View, now Now) (changes []state.Wanted) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(wanted)) {
 		w, old := wanted[key], v.Data.Wanted[key]
-		if !slices.Equal(w.Nodes, old.Nodes) || (len(w.Nodes) > 0 && w.Input != old.Input) {
+		if !slices.Equal(w.Nodes, old.Nodes) || (len(w.Nodes) > 0 && !reflect.DeepEqual(w.Input, old.Input)) {
 			changes = append(changes, w)
 		}
 	}

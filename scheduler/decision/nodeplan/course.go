@@ -67,4 +67,9 @@ func addFiles(c *workload.Course, v *state.View, j *state.Job, a state.Attempt, 
 	c.Inputs = a.Inputs
 	j.AddRestore(c, rank)
 	c.Spare = j.SpareCopies(rank)
+	if v.JoinsFolders(j) && len(c.FolderFrom) > 1 && v.Nodes.At(node).Agent.Has(state.FeatureFileLists) {
+		c.JoinFolders = true
+		v.JoinCopies(j, c.Restore)
+		v.JoinCopies(j, c.Spare)
+	}
 }

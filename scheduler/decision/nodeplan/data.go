@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // dataOrder returns a node's work with the store, or nil.
@@ -34,6 +35,19 @@ func copyOrder(v *state.View, u state.Upload, node workload.NodeID) workload.Cop
 	order := workload.CopyOrder{Dir: u.Dir, Upload: u.Upload, Kind: c.Kind, Job: u.Job, Attempt: c.Attempt, Tenant: u.Tenant,
 		CheckpointDir: j.CheckpointPlace(c.Epoch).Dir, Epoch: c.Epoch, Step: c.Step, Newest: len(c.Parts) == 1}
 	order.Rank = c.Parts[slices.IndexFunc(c.Parts, func(p state.CopyPart) bool { return p.Node == node })].Rank
+	if v.Has(state.FeatureFileLists) && c.Kind != workload.CopyCheckpoint {
+		order.Running = c.Running
+		order.Rebuilds = j.Spec.Run.Setup != "" && !v.Keeps(legacy.CopiedEnvironments)
+		if c.Running && len(c.Parts) > 1 {
+			order.Began = u.Opened
+		}
+		if last, _ := j.Copies.Of(c.Kind); order.Rank < len(last.Parts) {
+			part := last.Parts[order.Rank]
+			if c.Running || slices.Contains(u.Bases, part.Tree) { // Any other is of use only for its whole files.
+				order.Base, order.Held = part.Tree, part.Held()
+			}
+		}
+	}
 	if user, ok := v.Policy.Tenant(u.Tenant).User(j.Spec.Run.User); ok {
 		order.Account, order.Root, order.Groups = user.Account, user.Root, user.Groups
 	}

@@ -49,6 +49,7 @@ type jobGang struct {
 	Memory  int64       `doc:"memory,bytes,any,the minimum memory per GPU"`
 	Part    string      `doc:"part,text,a whole GPU,the minimum size of a GPU slice, as a percentage or memory size"`
 	Site    string      `doc:"site,name,any,the required site"`
+	Files   string      `doc:"files,enum:shared|separate,shared,whether each node resumes with the files of all nodes or only with those of its rank"`
 	Elastic *jobElastic `doc:"elastic,,exactly gang.gpus,other acceptable numbers of GPUs; Sluice chooses at each start"`
 }
 
@@ -250,6 +251,7 @@ func (d jobDoc) spec() workload.Spec {
 	for _, m := range d.Gang.Models {
 		s.Gang.Models = append(s.Gang.Models, workload.ModelName(m))
 	}
+	s.Gang.Files = d.Gang.Files
 	if e := d.Gang.Elastic; e != nil {
 		s.Gang.Elastic = &workload.Elastic{Min: e.Min, Max: e.Max, Step: max(e.Step, 1)}
 	}

@@ -66,6 +66,7 @@ func jobDocOf(s workload.Spec) jobDoc {
 	for _, m := range s.Gang.Models {
 		d.Gang.Models = append(d.Gang.Models, string(m))
 	}
+	d.Gang.Files = s.Gang.Files
 	if e := s.Gang.Elastic; e != nil {
 		d.Gang.Elastic = &jobElastic{Min: e.Min, Max: e.Max, Step: e.Step}
 	}

@@ -1,6 +1,9 @@
 package state
 
-import "github.com/sluice-project/sluice/workload"
+import (
+	"github.com/sluice-project/sluice/workload"
+	"slices"
+)
 
 // AgentVersion is the version of the commands that an agent's release had. 0 means that no limit is known.
 type AgentVersion int
@@ -21,6 +24,8 @@ func (s *State) CanRun(a AgentVersion, j *Job) bool {
 	switch {
 	case !run.HasPlainInputs():
 		return a.Has(FeatureInputPaths)
+	case !a.Has(FeatureFileLists) && s.needsUnion(j):
+		return false
 	case run.HasInputs(), j.Copies != nil && (j.Copies.Resumes || s.NeedsStore(j)):
 		return a.Has(FeatureData)
 	case j.Inherits != nil && j.Seed == nil && j.Started == 0:
@@ -33,6 +38,12 @@ func (s *State) CanRun(a AgentVersion, j *Job) bool {
 		return a.Has(FeatureJobSecrets)
 	}
 	return true
+}
+
+// needsUnion reports whether a job asks for the files of several nodes in one folder.
+func (s *State) needsUnion(j *Job) bool {
+	inputs, _ := s.InputsOf(&j.Spec)
+	return j.Spec.Gang.Files == workload.FilesShared || slices.ContainsFunc(inputs, func(in workload.Input) bool { return in.Others != nil })
 }
 
 func (s *State) anyKeepsFolders(nodes []workload.NodeID) bool {

@@ -58,7 +58,7 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 	job := Job{ID: s.NextJob, Document: s.newDocument(spec, c.YAML, c.MaxDocuments), YAML: TextOf(c.YAML), Key: c.Key, Actor: actor, Phase: workload.Queued,
 		Reason: workload.Why(workload.CodeNew), Submitted: s.At, NotBefore: spec.NotBefore, Reserved: reserved, Waived: c.Waived}
 	job.Folder, job.Seed, job.Origin = s.keepsFolder(spec), seed, origin
-	job.Inherits = s.inheritanceOf(spec)
+	job.inherit(s.inheritanceOf(spec))
 	job.setSpec(spec)
 	for _, entry := range spec.Run.Results {
 		s.setAwaited(ResultJob(entry), true)

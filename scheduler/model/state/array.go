@@ -61,7 +61,8 @@ func (s *State) queueArray(job Job, indices []int32, seeds []taskSeed) {
 		}
 		task.Spec = task.Spec.WithBulk(shared)
 		if len(seeds) > 0 {
-			task.Spec.Checkpoint.From, task.Inherits = seeds[i].from, seeds[i].inherits
+			task.Spec.Checkpoint.From = seeds[i].from
+			task.inherit(seeds[i].inherits)
 			task.Seed, task.Origin = seeds[i].seed, seeds[i].origin
 		}
 		first = job.ID.String()

@@ -23,6 +23,8 @@ type Copies struct {
 	Safe map[workload.CopyKind]Copy `json:"safe,omitempty"`
 	// Settled holds the last point of each kind that needs no further upload.
 	Settled map[workload.CopyKind]CopyPoint `json:"settled,omitempty"`
+	// Due holds the real time of the next copy of each kind while the job runs.
+	Due map[workload.CopyKind]workload.Instant `json:"due,omitempty"`
 	// Resumes says that the safe checkpoint counts until the job has saved another.
 	Resumes bool `json:"resumes,omitempty"`
 	// Lost lists the nodes whose files the copies replace.
@@ -42,6 +44,8 @@ type Copy struct {
 	Epoch workload.Epoch   `json:"epoch"`
 	Parts []CopyPart       `json:"parts"`
 	At    workload.Instant `json:"at,omitempty"` // It became whole then, by the real clock.
+	// Running says that the attempt went on, so the copy has only the files that had settled.
+	Running bool `json:"running,omitempty"`
 }
 
 // CopyPart is one node's share of a copy.
@@ -50,9 +54,26 @@ type CopyPart struct {
 	Rank int             `json:"rank,omitempty"`
 	Tree workload.Tree   `json:"tree,omitzero"`
 	Path string          `json:"path,omitempty"` // It is set for a checkpoint with one path.
+
+	Saves []workload.SaveState `json:"saves,omitempty"`
 }
 
 func (p CopyPart) stored() bool { return p.Tree.Manifest != "" }
+
+func partsOf(nodes []workload.NodeID) (parts []CopyPart) {
+	for rank, node := range nodes {
+		parts = append(parts, CopyPart{Node: node, Rank: rank})
+	}
+	return parts
+}
+
+// Trees lists the parts by rank.
+func (c Copy) Trees() (trees []workload.NodeTree) {
+	for _, p := range c.Parts {
+		trees = append(trees, workload.NodeTree{Node: p.Node, Tree: p.Tree})
+	}
+	return trees
+}
 
 // Bytes sums the parts.
 func (c Copy) Bytes() (n int64) {
@@ -120,10 +141,10 @@ func (j *Job) lastStarted() *Attempt {
 	return &Attempt{}
 }
 
-// CurrentCopy returns a safe copy, and whether no attempt has started since.
+// CurrentCopy returns a safe copy, and whether the job has not run since.
 func (j *Job) CurrentCopy(kind workload.CopyKind) (Copy, bool) {
 	c, found := j.Copies.Of(kind)
-	return c, found && c.Attempt == j.lastStarted().Number
+	return c, found && !c.Running && c.Attempt == j.lastStarted().Number
 }
 
 func (d *Data) jobDir(j *Job) string {
@@ -139,12 +160,13 @@ func (s *State) DueCopy(j *Job, wall workload.Instant) (Copy, bool) {
 		if !s.wantsCopy(j, kind) {
 			continue
 		}
-		c := s.nextCopy(j, kind, wall)
-		if len(c.Parts) == 0 || j.Copies.isSettled(kind, c.CopyPoint) || slices.ContainsFunc(c.Parts, func(p CopyPart) bool { return !s.canUpload(j, p.Node) }) {
-			continue
+		for _, c := range []Copy{s.nextCopy(j, kind, wall), s.runningCopy(j, kind, wall)} {
+			blocked := slices.ContainsFunc(c.Parts, func(p CopyPart) bool { return !s.canUpload(j, p.Node) })
+			if len(c.Parts) > 0 && !blocked && !j.Copies.isSettled(kind, c.CopyPoint) {
+				_, busy := s.Data.Uploads[s.Data.jobDir(j)]
+				return c, !busy
+			}
 		}
-		_, busy := s.Data.Uploads[s.Data.jobDir(j)]
-		return c, !busy
 	}
 	return Copy{}, false
 }
@@ -183,9 +205,7 @@ func (s *State) nextCopy(j *Job, kind workload.CopyKind, wall workload.Instant) 
 			return c
 		}
 	}
-	for rank, node := range nodes {
-		c.Parts = append(c.Parts, CopyPart{Node: node, Rank: rank})
-	}
+	c.Parts = partsOf(nodes)
 	return c
 }
 
@@ -228,6 +248,9 @@ func (s *State) overtaken(u Upload) bool {
 		return true
 	}
 	wentOn := j.lastStarted().Number > u.Copy.Attempt
+	if u.Copy.Running {
+		return wentOn || j.lastStarted().Phase != workload.Running
+	}
 	return slices.ContainsFunc(u.Copy.Parts, func(p CopyPart) bool {
 		rewrites := func(a Attempt) bool { return a.Number > u.Copy.Attempt && a.StartedOn(p.Node) }
 		changed := u.Copy.Kind == workload.CopyDirectory || (u.Copy.Kind == workload.CopyFolder && slices.ContainsFunc(j.Attempts, rewrites))
@@ -245,6 +268,7 @@ func (s *State) finishCopy(u Upload, c UploadFinished) *workload.Error {
 	for i, p := range u.Copy.Parts {
 		if p.Node == c.Node {
 			u.Copy.Parts[i].Tree, u.Copy.Parts[i].Path = c.Tree, c.Path
+			u.Copy.Parts[i].Saves = c.Saves
 		}
 	}
 	if len(u.Copy.Parts) == 1 {
@@ -256,8 +280,12 @@ func (s *State) finishCopy(u Upload, c UploadFinished) *workload.Error {
 		s.touch(c.Node)
 		return nil
 	}
-	j.Copies = j.Copies.settled(u.Copy.Kind, u.Copy.CopyPoint)
-	if whole {
+	if u.Copy.Running {
+		j.Copies = s.afterRunningCopy(&j, u)
+	} else {
+		j.Copies = j.Copies.settled(u.Copy.Kind, u.Copy.CopyPoint)
+	}
+	if whole && !u.Copy.isTorn() {
 		u.Copy.At = s.Wall
 		j.Copies.Safe = withEntry(j.Copies.Safe, u.Copy.Kind, u.Copy)
 	}

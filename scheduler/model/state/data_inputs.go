@@ -39,10 +39,10 @@ func (s *State) setAwaited(id workload.JobID, awaited bool) {
 	s.putJob(j)
 }
 
-// result returns the copy of the folder with which a job has succeeded, or nil. Of a gang it is the first node's.
-func (j *Job) result() *workload.Tree {
+// result returns the copy of the folder with which a job has succeeded, or nil.
+func (j *Job) result() []workload.NodeTree {
 	if c, current := j.CurrentCopy(workload.CopyFolder); current && j.Phase == workload.Succeeded {
-		return &c.Parts[0].Tree
+		return c.Trees()
 	}
 	return nil
 }
@@ -70,11 +70,15 @@ func (s *State) InputsOf(spec *workload.Spec) (inputs []workload.Input, lack str
 		if earlier == nil || earlier.Spec.Tenant != spec.Tenant || s.ResultGone(earlier) {
 			return nil, "the files of job " + pin + " are gone"
 		}
-		tree := earlier.result()
-		if tree == nil {
+		parts := earlier.result()
+		if parts == nil {
 			return nil, "the files of job " + pin + " have not reached the store" + s.whyUnsent(earlier)
 		}
-		inputs = append(inputs, workload.Input{Name: name, Tenant: spec.Tenant, Tree: *tree, Result: true})
+		in := workload.Input{Name: name, Tenant: spec.Tenant, Tree: parts[0].Tree, Result: true}
+		if len(parts) > 1 && s.Has(FeatureFileLists) {
+			in.Others = parts[1:]
+		}
+		inputs = append(inputs, in)
 	}
 	return inputs, ""
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/sluice-project/sluice/workload"
 )
@@ -76,11 +77,12 @@ func (s *State) fallBack(j *Job) {
 		return
 	}
 	lost := func(n workload.NodeID) bool { return slices.Contains(f.lost, n) }
+	rewinds := s.rewinds(j) && slices.ContainsFunc(j.FolderNodes, lost)
 	j.Copies = new(*j.Copies)
 	j.Copies.Lost = f.lost
 	j.FolderNodes = slices.Clone(j.FolderNodes)
 	for rank, node := range j.FolderNodes {
-		if lost(node) {
+		if lost(node) || rewinds {
 			j.FolderNodes[rank], j.LeftOn = "", nodeSet(j.LeftOn, []workload.NodeID{node})
 		}
 	}
@@ -96,6 +98,23 @@ func (s *State) fallBack(j *Job) {
 		j.CheckpointNodes, j.Copies.Resumes = nil, true
 	}
 	s.closeUpload(s.Data.jobDir(j))
+}
+
+// rewinds reports whether the loss of one folder takes all nodes of a waiting job back to its copy. The others' newer
+// checkpoints would lack a share. Reported checkpoints have their own rule, and an elastic job is made to lose nodes.
+func (s *State) rewinds(j *Job) bool {
+	folder, current := j.CurrentCopy(workload.CopyFolder)
+	_, reports := j.CheckpointAttempt()
+	return s.JoinsFolders(j) && len(folder.Parts) > 1 && !current && !reports && j.Spec.Gang.Elastic == nil
+}
+
+// JoinCopies lets a node of the newest attempt take the other ranks' folders from the store too.
+func (s *State) JoinCopies(j *Job, r *workload.Restore) {
+	if r == nil || r.Folder == nil {
+		return
+	}
+	before := j.before()
+	r.Parts, r.Rewind = j.Copies.Safe[workload.CopyFolder].Trees(), s.rewinds(&before)
 }
 
 // resumesFromCopy reports whether a job has fallen back, and some attempts have saved nothing since.
@@ -119,6 +138,9 @@ func (j *Job) AddRestore(c *workload.Course, rank int) {
 		return
 	}
 	r := restoreFolder(j, rank)
+	if r.Folder != nil && j.Copies.Safe[workload.CopyFolder].Attempt == 0 {
+		c.InheritsFolder = true
+	}
 	if dir, has := j.Copies.Of(workload.CopyDirectory); has && j.Copies.Resumes && len(j.CheckpointNodes) == 0 {
 		r.Directory = &dir.Parts[0].Tree
 	}
@@ -166,7 +188,10 @@ func (j *Job) folderCopy(rank int, holder workload.NodeID) (r workload.Restore) 
 		rank = 0
 	}
 	r.Folder = &folder.Parts[rank].Tree
-	if !current {
+	if folder.Running {
+		at := time.UnixMilli(int64(folder.At)).UTC().Format(time.DateTime)
+		r.Loss = fmt.Sprintf("node %s has lost them, so the attempt began with the store's copy of %s UTC", holder, at)
+	} else if !current {
 		r.Loss = fmt.Sprintf("node %s has lost them, so the attempt began with the folder of attempt %d from the store", holder, folder.Attempt)
 	}
 	return r
@@ -175,7 +200,7 @@ func (j *Job) folderCopy(rank int, holder workload.NodeID) (r workload.Restore) 
 // SpareCopies returns the copies that a node rank of the newest attempt takes if its folder is missing, or nil.
 func (j *Job) SpareCopies(rank int) *workload.Restore {
 	holder := holderOfRank(j.FolderNodes, rank)
-	if _, has := j.Copies.Of(workload.CopyFolder); !has || holder == "" {
+	if folder, has := j.Copies.Of(workload.CopyFolder); !has || holder == "" || folder.Attempt == 0 { // That folder has an earlier job's code.
 		return nil
 	}
 	r := j.folderCopy(rank, holder)

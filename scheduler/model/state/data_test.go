@@ -114,8 +114,8 @@ func TestAGangResumesFromItsLastWholeCopy(t *testing.T) {
 	if finish(second, "b") == nil {
 		t.Error("got a part from a fenced node, want a refusal")
 	}
-	if _, _, err := s.SeedOf(workload.Spec{Checkpoint: workload.Checkpoint{From: "1"}}); err == nil || err.Kind != workload.Conflict {
-		t.Errorf("a new job from the lost files: got %v, want a conflict", err)
+	if _, _, err := s.SeedOf(workload.Spec{Checkpoint: workload.Checkpoint{From: "1"}}); err != nil {
+		t.Errorf("a new job from the lost files: got %v, want it to begin with the copy", err)
 	}
 	j := s.Jobs.At(1)
 	s.fallBack(&j)

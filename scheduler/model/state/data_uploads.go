@@ -38,6 +38,8 @@ type UploadFinished struct {
 	Node workload.NodeID `json:"node,omitempty"`
 	Step int64           `json:"step,omitempty"`
 	Path string          `json:"path,omitempty"`
+	// Saves describes a part of a running job's copy.
+	Saves []workload.SaveState `json:"saves,omitempty" since:"15"`
 }
 
 // ErrUploadClosed refuses the pieces and the end of an upload that is not open.
@@ -113,6 +115,9 @@ func (j *Job) Trees() []workload.Tree {
 	if n := len(j.Attempts); n > 0 && !j.Attempts[n-1].Phase.Final() {
 		for _, in := range j.Attempts[n-1].Inputs {
 			trees = append(trees, in.Tree)
+			for _, part := range in.Others {
+				trees = append(trees, part.Tree)
+			}
 		}
 	}
 	return trees

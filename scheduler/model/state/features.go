@@ -126,6 +126,7 @@ const (
 	FeaturePolicyIndex     Feature = Version14 // The state records the entry that last changed the policy.
 
 	FeatureDiskPressure Feature = Version15 // The log records which nodes are short of disk.
+	FeatureFileLists    Feature = Version15 // A job's nodes join their files, and copy the settled ones while it runs.
 	FeatureFilling      Feature = Version15 // The log knows which GPUs another scheduler owns and has allocated.
 	FeatureKeptVersions Feature = Version15 // An older version of a data set stays until its place is needed, or a person deletes it.
 	FeatureInputPaths   Feature = Version15 // An input may have a path or be an array, and the log has the size of each cache of inputs.

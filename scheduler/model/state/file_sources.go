@@ -15,6 +15,9 @@ type Inheritance struct {
 	Folders  []workload.NodeID `json:"folders,omitempty"`
 	DirNodes []workload.NodeID `json:"dir_nodes,omitempty"`
 	Dir      string            `json:"dir,omitempty"`
+
+	// copies replaces all of these if only the store has the files. It moves into the new job at its submission.
+	copies *Copies
 }
 
 // inheritanceOf returns what checkpoint.from gives a new job besides a reported checkpoint, or nil. A job
@@ -25,6 +28,9 @@ func (s *State) inheritanceOf(spec workload.Spec) *Inheritance {
 	}
 	id, _ := workload.ParseJobID(spec.Checkpoint.From) // SeedOf refuses a bad one.
 	earlier := s.Jobs.At(id)
+	if copies := s.inheritedCopies(spec, &earlier); copies != nil {
+		return &Inheritance{copies: copies}
+	}
 	if a, ok := earlier.Current(); ok && !a.Phase.Final() {
 		s.updateHolders(&earlier, a)
 	}
@@ -47,6 +53,47 @@ func (s *State) inheritanceOf(spec workload.Spec) *Inheritance {
 		return nil
 	}
 	return &in
+}
+
+// onlyInStore reports whether no node has what a job that goes on from this one needs.
+func (s *State) onlyInStore(j *Job) bool {
+	f, lost := s.FallbackOf(j)
+	return lost && (f.Checkpoint || len(j.CopySources()) == 0)
+}
+
+// inheritedCopies returns an earlier job's copies as those of a new job's attempt 0, or nil. The new job then begins
+// like one that has lost its nodes.
+func (s *State) inheritedCopies(spec workload.Spec, earlier *Job) *Copies {
+	if !s.Has(FeatureFileLists) || !s.onlyInStore(earlier) {
+		return nil
+	}
+	copies := &Copies{}
+	for _, kind := range CopyKinds {
+		c, current := earlier.CurrentCopy(kind)
+		if len(c.Parts) == 0 || (kind == workload.CopyFolder && !s.keepsFolder(spec)) {
+			continue
+		}
+		c.Attempt, c.Running = 0, kind == workload.CopyFolder && !current
+		copies.Safe = withEntry(copies.Safe, kind, c)
+		copies.Lost = []workload.NodeID{c.Parts[0].Node}
+		copies.Resumes = copies.Resumes || kind != workload.CopyFolder
+	}
+	if copies.Safe == nil {
+		return nil
+	}
+	return copies
+}
+
+// inherit gives a new job the files of an earlier one, or none.
+func (j *Job) inherit(in *Inheritance) {
+	j.Inherits, j.Copies, j.FolderNodes = in, nil, nil
+	if in == nil || in.copies == nil {
+		return
+	}
+	j.Inherits, j.Copies = nil, in.copies
+	if folder, has := in.copies.Of(workload.CopyFolder); has {
+		j.FolderNodes = make([]workload.NodeID, len(folder.Parts))
+	}
 }
 
 func (j *Job) checkpointDir() string {

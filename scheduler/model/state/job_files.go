@@ -21,6 +21,15 @@ func (s *State) keepsFolder(spec workload.Spec) bool {
 	return spec.Run.Code != "" || spec.Run.Setup != "" || s.BeganWith(FeatureJobFiles)
 }
 
+// JoinsFolders reports whether each node of a job resumes with the files of all.
+func (s *State) JoinsFolders(j *Job) bool {
+	if !j.Folder || j.Blank || !s.Has(FeatureFileLists) {
+		return false
+	}
+	files := j.Spec.Gang.Files
+	return files == workload.FilesShared || (files == "" && !s.Keeps(legacy.SeparateFolders))
+}
+
 // StartedOn reports whether the attempt's process has run on a node.
 func (a Attempt) StartedOn(node workload.NodeID) bool {
 	for i, up := range a.Up {
@@ -80,7 +89,10 @@ func (s *State) SeedOf(spec workload.Spec) (*Seed, *Attempt, *workload.Error) {
 		return nil, nil, workload.FieldErrorf(workload.Invalid, field, "job %s has another tenant or run.user, whose files this job cannot read", id).
 			Hint("give both jobs the same tenant and run.user")
 	}
-	if f, lost := s.FallbackOf(&earlier); lost && (f.Checkpoint || len(earlier.CopySources()) == 0) {
+	if s.onlyInStore(&earlier) {
+		if s.inheritedCopies(spec, &earlier) != nil {
+			return nil, nil, nil
+		}
 		return nil, nil, workload.FieldErrorf(workload.Conflict, field, "only the store has the files of job %s, and a new job cannot begin there", id).
 			Hint("go on with sluice job requeue %s, read its results with --after, or fetch them with sluice job cp", id)
 	}

@@ -93,8 +93,11 @@ func mayAdd(ctx context.Context, v *state.View, u state.Upload) bool {
 	return err == nil
 }
 
-// mayRead reports whether a node is told to fetch from a directory, or has a job that needs it.
+// mayRead reports whether a node is told to fetch from a directory or to add to it, or has a job that needs it.
 func mayRead(v *state.View, node workload.NodeID, dir string) bool {
+	if v.Data.Uploads[dir].Awaits(node) {
+		return true
+	}
 	for _, w := range v.Data.Wanted {
 		if w.Input.Tree.Dir == dir && state.HasNode(w.Nodes, node) {
 			return true

@@ -22,7 +22,7 @@ const (
 	// so a low limit would let one tenant block the others. The guard bounds each caller instead.
 	maxStreams  = 1 << 16
 	minPing     = 15 * time.Second // Older agents ping after 20 s.
-	smallBuffer = 4 << 10
+	writeBuffer = 64 << 10         // A connection borrows it only while it writes.
 )
 
 // ServerOptions returns the options of every gRPC listener: authorization, and limits for each
@@ -42,7 +42,7 @@ func ServerOptions(g *identity.Guard, after []grpc.UnaryServerInterceptor) []grp
 		// would be most of what a server takes. TLS reads whole records into a buffer
 		// of its own, so that none is needed before it.
 		grpc.ReadBufferSize(0),
-		grpc.WriteBufferSize(smallBuffer),
+		grpc.WriteBufferSize(writeBuffer),
 		// The windows are fixed. To adapt them, gRPC would answer each message with a ping, which doubles
 		// the cost of heartbeats.
 		grpc.StaticStreamWindowSize(wire.Window),

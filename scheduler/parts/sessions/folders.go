@@ -21,7 +21,7 @@ func FilesOf(v *state.View, j state.Job, action string) *sluicev1.JobFiles {
 }
 
 // folderRead turns a node's request for a job's folder or checkpoint directory into one for its holder. A node may read only
-// the files of its own rank in a live attempt. NotFound means that the job should wait no longer.
+// the files that its live attempt begins with. NotFound means that the job should wait no longer.
 func folderRead(v *state.View, req *sluicev1.CheckpointRead, silence nodeplan.Silence) (*sluicev1.JobFiles, error) {
 	j := v.Jobs.At(workload.JobID(req.GetJob()))
 	a, ok := j.Current()
@@ -30,7 +30,13 @@ func folderRead(v *state.View, req *sluicev1.CheckpointRead, silence nodeplan.Si
 	if req.GetWholeDir() {
 		source, action = v.DirSource(&j, rank), wire.MoveDir
 	}
-	holder := source.Node
+	holder, holders := source.Node, j.FolderNodes
+	if source.Job != j.ID {
+		holders = j.Inherits.Folders
+	}
+	if other := workload.NodeID(req.GetHolder()); other != "" && !req.GetWholeDir() && slices.Contains(holders, other) {
+		holder = other
+	}
 	if !ok || a.Number != int(req.GetAttempt()) || a.Phase.Final() || rank < 0 || holder == "" {
 		return nil, workload.Errorf(workload.Denied, "node %s may not fetch the directory of job %d", req.GetReader(), req.GetJob())
 	}
@@ -39,5 +45,6 @@ func folderRead(v *state.View, req *sluicev1.CheckpointRead, silence nodeplan.Si
 	}
 	files := FilesOf(v, j, action)
 	files.Id, files.Node, files.CheckpointDir = source.Job.String(), string(holder), source.Dir
+	files.List, files.Want = req.GetList(), req.GetWant()
 	return files, nil
 }

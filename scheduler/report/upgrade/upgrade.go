@@ -32,6 +32,8 @@ func JobUses(spec workload.Spec, b legacy.Behaviour) bool {
 	switch b {
 	case legacy.FromCheckpoint:
 		return spec.Checkpoint.From != ""
+	case legacy.SeparateFolders:
+		return spec.Gang.Files == "" && spec.Run.Code != "" && spec.Gang.GPUs > max(spec.Gang.PerNode, 1)
 	case legacy.SharedCache:
 		return namesCache(spec.Run.Setup) || slices.ContainsFunc(spec.Run.Command, namesCache)
 	}

@@ -1,0 +1,98 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/training"
+)
+
+// These times lie between two copies of a running job's settled files.
+const (
+	defaultCopyInterval = 10 * time.Minute
+	minCopyInterval     = 5 * time.Second
+	copyRetryInterval   = time.Minute // It follows a copy that has met a save.
+)
+
+// runningCopy describes the settled files of a running attempt. It has no parts unless it is due.
+func (s *State) runningCopy(j *Job, kind workload.CopyKind, wall workload.Instant) Copy {
+	a := j.lastStarted()
+	c := Copy{Kind: kind, CopyPoint: CopyPoint{Attempt: a.Number}, Epoch: a.Epoch, Running: true}
+	if a.Phase != workload.Running || !s.Has(FeatureFileLists) || (j.Copies != nil && wall < j.Copies.Due[kind]) {
+		return c
+	}
+	nodes := training.Nodes(a.Devices)
+	hasFiles := kind == workload.CopyFolder && j.Folder
+	if kind == workload.CopyDirectory {
+		hasFiles = len(nodes) == 1 && s.canSendDir(j, nodes[0]) && !s.SharesDir(nodes[0], j.Spec.Checkpoint.Dir)
+	}
+	if hasFiles && s.listFiles(nodes) {
+		c.Parts = partsOf(nodes)
+	}
+	return c
+}
+
+func (s *State) listFiles(nodes []workload.NodeID) bool {
+	return !slices.ContainsFunc(nodes, func(n workload.NodeID) bool { return !s.Nodes.At(n).Agent.Has(FeatureFileLists) })
+}
+
+// Held lists the paths that a part has held back, as the job was writing them.
+func (p CopyPart) Held() (paths []string) {
+	for _, save := range p.Saves {
+		if save.Held {
+			paths = append(paths, save.Path)
+		}
+	}
+	return paths
+}
+
+// isTorn reports whether a part has a checkpoint folder that had not settled on another node.
+func (c Copy) isTorn() bool {
+	var saves []workload.SaveState // Most parts say the same.
+	for _, p := range c.Parts {
+		for _, save := range p.Saves {
+			if !slices.Contains(saves, save) {
+				saves = append(saves, save)
+			}
+		}
+	}
+	return slices.ContainsFunc(saves, func(s workload.SaveState) bool { return slices.ContainsFunc(saves, s.IsAheadOf) })
+}
+
+// afterRunningCopy returns the record that follows a try. No copy of an earlier attempt is due any more.
+func (s *State) afterRunningCopy(j *Job, u Upload) *Copies {
+	interval := max(cmp.Or(j.Spec.Checkpoint.Every, defaultCopyInterval), minCopyInterval)
+	if u.Copy.isTorn() || slices.ContainsFunc(u.Copy.Parts, func(p CopyPart) bool { return p.Held() != nil }) {
+		interval = min(interval, copyRetryInterval)
+	}
+	next := j.Copies.settled(u.Copy.Kind, CopyPoint{Attempt: u.Copy.Attempt - 1})
+	next.Due = withEntry(next.Due, u.Copy.Kind, max(u.Opened.Add(interval), s.Wall.Add(minCopyInterval)))
+	return next
+}
+
+// WhyUnsafe says why none of an open job's files would outlive its nodes. It is empty if some would, or if the job has none.
+func (s *State) WhyUnsafe(j *Job) string {
+	a := j.lastStarted()
+	if j.Phase.Final() || a.Number == 0 || j.Blank || j.Spec.Replica != nil || len(j.FileHolders()) == 0 || j.Copies.trees() != nil {
+		return ""
+	}
+	switch nodes := training.Nodes(a.Devices); {
+	case s.SharesDir(nodes[0], j.Spec.Checkpoint.Dir):
+		return ""
+	case s.Data.Bucket == "":
+		return "the cluster has no bucket"
+	case s.Data.Fault != "":
+		return "the bucket is failing"
+	case !s.Has(FeatureFileLists) || !s.listFiles(nodes):
+		return "copies of a running job need upgraded servers and agents"
+	}
+	u := s.Data.Uploads[s.Data.jobDir(j)]
+	for _, p := range u.Copy.Parts {
+		if fault := s.Data.FaultOn(p.Node, u.TreeID); fault != "" {
+			return fault
+		}
+	}
+	return "no copy has reached the bucket yet"
+}

@@ -1,0 +1,55 @@
+package state
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestARunningGangGetsWholeCopiesOnly(t *testing.T) {
+	s := stateWithBucket()
+	s.putNode(Node{ID: "a"})
+	s.putNode(Node{ID: "b"})
+	attempt := Attempt{Number: 1, Epoch: 7, Phase: workload.Running, Devices: []workload.DeviceID{"a/0", "b/0"}, Up: []bool{true, true}}
+	s.putJob(Job{ID: 1, Phase: workload.Active, Folder: true, Spec: workload.Spec{Tenant: "default"}, Attempts: []Attempt{attempt}})
+	expect.Equal(t, "why nothing is safe", s.WhyUnsafe(s.Jobs.Ref(1)), "no copy has reached the bucket yet")
+	// copyAfter returns the checkpoint that is safe afterwards.
+	copyAfter := func(wait time.Duration, step string, heldOnB bool) string {
+		s.Wall = s.Wall.Add(wait)
+		s.Index++
+		s.openCopies([]workload.JobID{1})
+		u := s.Data.Uploads[s.Data.jobDir(s.Jobs.Ref(1))]
+		for _, p := range u.Copy.Parts {
+			saves := []workload.SaveState{{Path: step, Series: "step-#", Held: heldOnB && p.Node == "b"}}
+			expect.Equal(t, "refusal", s.finishUpload(UploadFinished{Tree: treeOf(u, step), Node: p.Node, Saves: saves}), nil)
+		}
+		return s.Jobs.Ref(1).Copies.trees()[0].Content
+	}
+	expect.Equal(t, "at first", copyAfter(0, "step-1", false), "step-1")
+	expect.Equal(t, "before ten minutes", copyAfter(9*time.Minute, "step-2", false), "step-1")
+	expect.Equal(t, "while b saves", copyAfter(time.Minute, "step-2", true), "step-1")
+	expect.Equal(t, "a minute later", copyAfter(time.Minute, "step-2", false), "step-2")
+	expect.Equal(t, "why nothing is safe", s.WhyUnsafe(s.Jobs.Ref(1)), "")
+
+	j := s.Jobs.At(1)
+	attempt.Phase = workload.Lost
+	j.Phase, j.Attempts, j.FolderNodes = workload.Queued, []Attempt{attempt}, []workload.NodeID{"a", "b"}
+	s.putJob(j)
+	s.putNode(Node{ID: "a", Silent: true, Boot: "1", Fenced: "1"})
+	for files, want := range map[string][]workload.NodeID{"": {"", ""}, workload.FilesSeparate: {"", "b"}} {
+		resumed := j
+		resumed.Spec.Gang.Files = files
+		s.fallBack(&resumed)
+		expect.Equal(t, "the holders with files: "+files, resumed.FolderNodes, want)
+	}
+
+	next := Job{ID: 2, Spec: workload.Spec{Checkpoint: workload.Checkpoint{From: "1"}}, Attempts: []Attempt{{Number: 1}}}
+	next.inherit(s.inheritanceOf(next.Spec))
+	var course workload.Course
+	next.AddRestore(&course, 0)
+	if !course.InheritsFolder || course.Restore.Folder.Content != "step-2" || course.Restore.Loss == "" {
+		t.Errorf("a job that goes on from it: got %+v, want step-2 with its own code, and a word of the loss", course.Restore)
+	}
+}

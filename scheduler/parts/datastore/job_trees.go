@@ -1,0 +1,29 @@
+package datastore
+
+import (
+	"context"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/filetree"
+	"github.com/sluice-project/sluice/workload/pieces"
+)
+
+// Source reads one part of a job's copy.
+func (s *Store) Source(ctx context.Context, p workload.NodeTree) filetree.Source {
+	return pieces.Source(ctx, s.getter(p.Tree.Dir, p.Tree.Bucket), p)
+}
+
+// saveStatesOf bounds what a node's report adds to the log.
+func saveStatesOf(u state.Upload, req *sluicev1.FinishUploadRequest) (states []workload.SaveState) {
+	for _, s := range req.GetSaves() {
+		if !u.Copy.Running || len(states) == workload.MaxSaveStates {
+			break
+		}
+		path, series := part.Clip(s.GetPath()), part.Clip(s.GetSeries())
+		states = append(states, workload.SaveState{Path: path, Series: series, Held: s.GetHeld(), Recent: s.GetRecent()})
+	}
+	return states
+}

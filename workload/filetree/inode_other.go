@@ -1,0 +1,14 @@
+//go:build !linux
+
+package filetree
+
+import (
+	"io/fs"
+	"os"
+)
+
+// Only nodes need these two answers, and nodes run Linux.
+
+func changeTime(fs.FileInfo) int64 { return 0 }
+
+func hasWriter(*os.File) bool { return false }

@@ -1,0 +1,76 @@
+package filetree
+
+import (
+	"archive/tar"
+	"os"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/workload/pattern"
+)
+
+// These are the values of stateRecord.
+const (
+	stateOpen   = "open"   // A process has the file open for writing.
+	stateRecent = "recent" // It is closed, but a shell may append to it again.
+)
+
+// logName matches the files that jobs keep open and extend, and of which any beginning is of use.
+var logName = pattern.New(`(?i)\.(log|out|err|csv|tsv|jsonl|wandb|lock)$|tfevents|(^|[-_])(logs?|stdout|stderr)(\.txt)?$`)
+
+func isLog(name string) bool { return logName.MatchString(path.Base(name)) }
+
+// markState records in a header that its file may be half-written.
+func markState(h *tar.Header, f *os.File) {
+	switch {
+	case isLog(h.Name):
+	case hasWriter(f):
+		setRecord(h, stateRecord, stateOpen)
+	case time.Since(h.ModTime).Abs() < minQuiet:
+		setRecord(h, stateRecord, stateRecent)
+	}
+}
+
+func (u *Unpacker) noteState(h *tar.Header) {
+	state := h.PAXRecords[stateRecord]
+	if state != "" && len(u.states) < MaxEntries {
+		u.states[digestOfText(h.Name)] = state
+	}
+	if state == stateOpen && len(u.Open) < maxChanged {
+		u.Open = append(u.Open, h.Name)
+	}
+}
+
+// isHalfWritten reports whether a staged file that the job was writing would replace more than its own beginning.
+func (u *Unpacker) isHalfWritten(name, top, from, to string) bool {
+	state, base := u.states[digestOfText(name)], path.Base(path.Join(top, name))
+	if slices.ContainsFunc(u.Changed, func(changed string) bool { return path.Base(changed) == base }) && !isLog(base) {
+		state = stateOpen
+	}
+	if state == "" {
+		return false
+	}
+	ours, err := u.Root.Lstat(to)
+	if err != nil || !ours.Mode().IsRegular() {
+		return false
+	}
+	theirs, err := u.Root.Lstat(from)
+	if err != nil || !theirs.Mode().IsRegular() {
+		return false
+	}
+	if state == stateRecent {
+		return isSmaller(theirs.Size(), ours.Size())
+	}
+	return u.digestOfStart(from, ours.Size()) != u.digestOfStart(to, ours.Size())
+}
+
+func (u *Unpacker) digestOfStart(name string, size int64) digest {
+	f, err := u.Root.Open(name)
+	if err != nil {
+		return digestOfText(name) // It equals no other file's.
+	}
+	defer f.Close()
+	sum, _ := digestOf(f, extent{0, size})
+	return sum
+}

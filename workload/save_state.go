@@ -1,0 +1,26 @@
+package workload
+
+// MaxSaveStates bounds what one node reports with its part of a copy.
+const MaxSaveStates = 16
+
+// SaveState says how a node's part of a running job's copy treats a file or a checkpoint folder.
+type SaveState struct {
+	Path string `json:"path"`
+	// Series is the path without the numbers in its last name.
+	Series string `json:"series"`
+	// Held says that the job still writes it. Otherwise it is the newest folder of its series in the part.
+	Held bool `json:"held,omitempty"`
+	// Recent says that another node may not have begun its share of the folder yet.
+	Recent bool `json:"recent,omitempty"`
+}
+
+// IsAheadOf reports whether a node has copied a checkpoint folder that has not settled on another node.
+func (s SaveState) IsAheadOf(other SaveState) bool {
+	if s.Held || s.Series != other.Series {
+		return false
+	}
+	if other.Held {
+		return s.Path == other.Path
+	}
+	return s.Recent && s.Path != other.Path
+}
