@@ -76,3 +76,13 @@ def test_an_arrays_first_id_means_one_job_while_the_cluster_keeps_that() -> None
             files.fetch(client, "7", "score", "out")
         files.fetch(client, "7", "score", "out")
     assert [call.args[1] for call in fetch_job.call_args_list] == ["7", "7_0", "7_1"]
+
+
+@pytest.mark.parametrize(
+    ("state", "theirs", "kept"),
+    [("open", "new weights", True), ("open", "weights 2", False), ("recent", "w", True), (None, "w", False)],
+)
+def test_a_half_written_file_replaces_no_whole_one(tmp_path, state, theirs, kept):
+    (tmp_path / "ours").write_text("weights")
+    (tmp_path / "theirs").write_text(theirs)
+    assert files._is_half_written(tmp_path / "theirs", tmp_path / "ours", state) == kept

@@ -22,6 +22,7 @@ from typing import IO, Any, Protocol
 
 from sluice._api import Error, JobStatus, _job_path, _server_error
 
+_SAVE_PAUSE = 2.5  # A job gets so many seconds to finish a file.
 _EXTENT = struct.Struct(">qq")
 _FORBIDDEN_ON_WINDOWS = re.compile(
     r'[\x00-\x1f<>:"\\|?*]|[. ]$|^(?=(CON|PRN|AUX|NUL|COM[1-9]|LPT[1-9]) *(\.|$)).', re.IGNORECASE
@@ -83,27 +84,50 @@ def _fetch_job(
     destination: str | os.PathLike[str],
     node: str | None,
     checkpoint: bool,
+    retries: int = 2,
 ) -> Path:
     target = Path(destination)
     into = target.is_dir() or os.fspath(destination).endswith(("/", os.sep))
     folder = target if into else target.parent
     folder.mkdir(parents=True, exist_ok=True)
     query = {"path": path, "node": node or "", "checkpoint": checkpoint, "extended": True}
+    spared: list[Path] = []
     with tempfile.TemporaryDirectory(prefix=".sluice-incoming-", dir=folder) as staging:
         copy = Path(staging, "copy")
         with open(Path(staging, "archive"), "w+b") as archive:
-            _download(client, job, query, archive)
+            changed = _download(client, job, query, archive)
             name, marks = _extract(archive, copy)
         if (path or not checkpoint) and name != _name_of(path):
             raise Error("internal", f"the node sent {name!r} instead of {path!r}")
         if into:
             target = target.resolve() / _local_name(name)
         for source, to in list(_moves(copy, target)):  # The list finds every conflict before a file changes.
-            if not checkpoint and _is_edited(source, to, marks.get(source)):
+            records = marks.get(source, {})
+            sent_as = name if source == copy else source.name
+            state = "open" if sent_as in changed else records.get("SLUICE.state")
+            if _is_half_written(source, to, state):
+                spared.append(to)
+            elif not checkpoint and _is_edited(source, to, records.get("SLUICE.input")):
                 warnings.warn(f"kept your version of {to}", stacklevel=1)
             else:
                 source.replace(to)
+    if spared and retries:
+        time.sleep(_SAVE_PAUSE)
+        return _fetch_job(client, job, path, destination, node, checkpoint, retries - 1)
+    for to in spared:
+        warnings.warn(f"kept your version of {to}, as the job is writing its own", stacklevel=1)
     return target
+
+
+def _is_half_written(source: Path, local: Path, state: str | None) -> bool:
+    """Tells whether a file that the job was writing would replace more than its own beginning."""
+    if state is None or not (source.is_file() and local.is_file()):
+        return False
+    if state == "recent":  # Whole saves vary a little in size.
+        size = local.stat().st_size
+        return source.stat().st_size < size - size // 100 - min(size // 2, 64)
+    with open(source, "rb") as theirs, open(local, "rb") as ours:
+        return any(theirs.read(len(piece)) != piece for piece in iter(lambda: ours.read(1 << 20), b""))
 
 
 def _is_edited(source: Path, local: Path, mark: str | None) -> bool:
@@ -129,21 +153,23 @@ def _name_of(path: str) -> str:
     return "." if name in ("", "..") else name
 
 
-def _download(client: _Client, job: str, query: dict[str, object], archive: IO[bytes]) -> None:
+def _download(client: _Client, job: str, query: dict[str, object], archive: IO[bytes]) -> set[str]:
     began = time.monotonic()
     while True:
         try:
             with client._open(_job_path(job) + "/files", query) as response:
-                _receive(response, archive)
-            return
+                return _receive(response, archive)
         except Error as error:
             if error.kind == "invalid" and "extended" in error.text and query.pop("extended", False):
                 continue  # An older server refuses the parameter.
             client._pause_or_raise(error, began)
 
 
-def _receive(lines: Iterable[bytes], archive: IO[bytes]) -> None:
-    """Writes the archive from its start, and raises an Error unless it has the sender's digest."""
+def _receive(lines: Iterable[bytes], archive: IO[bytes]) -> set[str]:
+    """Writes the archive from its start, and raises an Error unless it has the sender's digest.
+
+    It returns the last names of the files that changed meanwhile.
+    """
     archive.seek(0)
     archive.truncate()
     digest = hashlib.sha256()
@@ -165,20 +191,20 @@ def _receive(lines: Iterable[bytes], archive: IO[bytes]) -> None:
             for name in message["result"].get("differing", []):
                 warnings.warn(f"{name} differs between the job's nodes", stacklevel=1)
             archive.seek(0)
-            return
+            return {posixpath.basename(name) for name in message["result"]["changed"]}
     raise Error("unavailable", "the copy broke off")
 
 
-def _extract(archive: IO[bytes], copy: Path) -> tuple[str, dict[Path, str | None]]:
-    """Writes the archive's file or folder as `copy`, and returns its name and the marks of inputs."""
-    marks: dict[Path, str | None] = {}
+def _extract(archive: IO[bytes], copy: Path) -> tuple[str, dict[Path, Mapping[str, str]]]:
+    """Writes the archive's file or folder as `copy`, and returns its name and each entry's records."""
+    marks: dict[Path, Mapping[str, str]] = {}
     top = ""
     links: dict[Path, str] = {}
     with tarfile.open(fileobj=archive, mode="r:") as tar:
         for member in tar:
             top = top or member.name
             place = copy.joinpath(*_parts_below(top, member.name))
-            marks[place] = member.pax_headers.get("SLUICE.input")
+            marks[place] = member.pax_headers
             if member.isdir():
                 place.mkdir()
             elif member.issym() and place != copy:
