@@ -118,6 +118,10 @@ cd big; echo 'head -c 2G /dev/urandom >model; echo "$SLUICE_NODE"' >make.sh; slu
 	for range 2 {
 		theirs += seconds("scp -o StrictHostKeyChecking=accept-new -P 2222 " + node.name + ":model theirs")
 		ours += seconds("sluice job cp big:model ours")
+		first, _ := c.laptop.traffic()
+		again := seconds("sluice job cp big:model ours")
+		second, _ := c.laptop.traffic()
+		t.Logf("a second job cp took %.1f s and %d KiB", again, (second-first)>>10)
 		c.onLaptop("cmp ours theirs; rm ours theirs")
 	}
 	added := (kiB("VmHWM") - before) / 1024

@@ -2,7 +2,10 @@
 
 package real
 
-import "regexp"
+import (
+	"regexp"
+	"strings"
+)
 
 // installedCluster is a server, two nodes and a laptop, set up by the manual's commands.
 type installedCluster struct {
@@ -22,7 +25,11 @@ func (c *installedCluster) install() { c.installWith(nil) }
 
 // installWith adds flags to the commands by which the nodes join.
 func (c *installedCluster) installWith(flags map[string]string) {
-	instructions := c.server.types("sluice cluster init --servers s1 --nodes n1,n2 --cap 120kW")
+	var names []string
+	for _, node := range c.nodes {
+		names = append(names, node.name)
+	}
+	instructions := c.server.types("sluice cluster init --servers s1 --nodes " + strings.Join(names, ",") + " --cap 120kW")
 	c.server.types("systemctl enable --now sluice-server")
 	for _, node := range c.nodes {
 		node.unitEnv = []string{"SLUICE_SIM=4xRTX 3080"}

@@ -32,7 +32,10 @@ func startBucket(h *home) *process {
 	check(h.t, err)
 	check(h.t, os.WriteFile(strings.TrimPrefix(bucketTrust, "SSL_CERT_FILE="), authority.PEM(), 0o644))
 	check(h.t, os.Mkdir(h.path("s3"), 0o700))
-	weed := h.start("s3", "env", bucketKey, bucketSecret, "weed", "server", "-dir", h.path("s3"), "-ip", switchAddress,
+	// SeaweedFS puts sockets of fixed names into /tmp, through which two runs on one machine would reach each other.
+	const ownTmp = `cd "$0"; mount -t tmpfs none /tmp; mkdir -p "$0"; mount --no-canonicalize --bind . "$0"; exec "$@"`
+	weed := h.start("s3", "unshare", "--mount", "sh", "-ec", ownTmp, h.dir,
+		"env", bucketKey, bucketSecret, "weed", "server", "-dir", h.path("s3"), "-ip", switchAddress,
 		"-master.telemetry=false", "-master.peers=none", "-master.volumeSizeLimitMB=2048", "-volume.max=32", "-volume.minFreeSpace=0",
 		"-filer.localSocket", h.path("filer.sock"), "-s3", "-s3.localSocket", h.path("s3.sock"), "-s3.port.iceberg=0",
 		"-s3.cert.file", h.write("s3.pem", string(cert)), "-s3.key.file", h.write("s3.key", string(key)))
