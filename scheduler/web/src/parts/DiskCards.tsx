@@ -12,7 +12,7 @@ function copyName(c: Job['safe'][number]): string {
 
 /** FilesCard says where a job's files are, and what has become of them. */
 export function FilesCard({ job: j }: { job: Job }) {
-  if (!j.stored.length && !j.disk_warning && !j.inputs.length && !j.safe.length) return null;
+  if (!j.stored.length && !j.disk_warning && !j.inputs.length && !j.safe.length && !j.unsafe) return null;
   const button = j.stored.some((f) => f.bytes) ? <ActionButton action="manage-files" target={j.id} /> : undefined;
   return (
     <Card title="Files" asks="explain" command={`sluice job files list ${j.id}`} tools={button}>
@@ -24,7 +24,10 @@ export function FilesCard({ job: j }: { job: Job }) {
             <b>{f.bytes ? bytes(f.bytes) : 'None left'}</b> on {f.node}{f.removal ? `${f.bytes ? '; others are gone' : ''}: ${f.removal}.` : ''}
           </p>
         ))}
-        {j.safe.map((c) => <p key={c.kind}><b>Safe in the store:</b> {copyName(c)} of attempt {c.attempt}, {bytes(c.bytes)}</p>)}
+        {j.unsafe ? <p><b>Nothing would outlive its nodes:</b> {j.unsafe}.</p> : null}
+        {j.safe.map((c) => (
+          <p key={c.kind}><b>Safe in the store:</b> {c.running ? 'the settled files in ' : ''}{copyName(c)} of attempt {c.attempt}, {bytes(c.bytes)}</p>
+        ))}
       </div>
     </Card>
   );
