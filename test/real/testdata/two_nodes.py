@@ -43,6 +43,7 @@ def train_lightning() -> None:
 
 
 def train_huggingface() -> None:
+    os.environ["ACCELERATE_TORCH_DEVICE"] = "cpu"  # PyTorch cannot load a checkpoint to Accelerate's "cpu:0".
     from transformers import Trainer, TrainerCallback, TrainingArguments
     from transformers.trainer_utils import get_last_checkpoint
 
