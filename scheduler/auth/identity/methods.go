@@ -56,6 +56,8 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Peer/Join":         servers,
 	"/sluice.v1.Peer/FetchHistory": servers,
 	"/sluice.v1.Peer/FetchTrends":  servers,
+	"/sluice.v1.Peer/ListHeld":     servers,
+	"/sluice.v1.Peer/ListLacking":  servers,
 	"/sluice.v1.Peer/Describe":     servers,
 	"/sluice.v1.Peer/Certify":      servers,
 	"/sluice.v1.Peer/Greet":        servers,
