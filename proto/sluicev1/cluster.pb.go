@@ -448,6 +448,7 @@ type Member struct {
 	DataStore       *DataStoreStatus `protobuf:"bytes,25,opt,name=data_store,json=dataStore,proto3" json:"data_store,omitempty"`                // absent for an earlier release
 	Settings        []*ServerSetting `protobuf:"bytes,30,rep,name=settings,proto3" json:"settings,omitempty"`
 	UnreadableFiles []string         `protobuf:"bytes,46,rep,name=unreadable_files,json=unreadableFiles,proto3" json:"unreadable_files,omitempty"` // files of feeds that it cannot read
+	Holdings        []*Holding       `protobuf:"bytes,50,rep,name=holdings,proto3" json:"holdings,omitempty"`                                      // empty for an earlier release, and until it has compared its files with the others'
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -671,6 +672,106 @@ func (x *Member) GetUnreadableFiles() []string {
 	return nil
 }
 
+func (x *Member) GetHoldings() []*Holding {
+	if x != nil {
+		return x.Holdings
+	}
+	return nil
+}
+
+// Holding is one kind of what a server's data directory holds.
+type Holding struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // data | code | trends | log | keys | derived | former | other
+	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Rebuilt       bool                   `protobuf:"varint,3,opt,name=rebuilt,proto3" json:"rebuilt,omitempty"` // the server can make it again from the log
+	Lacking       int64                  `protobuf:"varint,4,opt,name=lacking,proto3" json:"lacking,omitempty"` // data sets, results, snapshots or trends that it has yet to copy from the others
+	LackingBytes  int64                  `protobuf:"varint,5,opt,name=lacking_bytes,json=lackingBytes,proto3" json:"lacking_bytes,omitempty"`
+	Lost          int64                  `protobuf:"varint,6,opt,name=lost,proto3" json:"lost,omitempty"`      // those that no server has
+	Trouble       string                 `protobuf:"bytes,7,opt,name=trouble,proto3" json:"trouble,omitempty"` // why the copy fails
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Holding) Reset() {
+	*x = Holding{}
+	mi := &file_sluice_v1_cluster_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Holding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Holding) ProtoMessage() {}
+
+func (x *Holding) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_cluster_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Holding.ProtoReflect.Descriptor instead.
+func (*Holding) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Holding) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Holding) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *Holding) GetRebuilt() bool {
+	if x != nil {
+		return x.Rebuilt
+	}
+	return false
+}
+
+func (x *Holding) GetLacking() int64 {
+	if x != nil {
+		return x.Lacking
+	}
+	return 0
+}
+
+func (x *Holding) GetLackingBytes() int64 {
+	if x != nil {
+		return x.LackingBytes
+	}
+	return 0
+}
+
+func (x *Holding) GetLost() int64 {
+	if x != nil {
+		return x.Lost
+	}
+	return 0
+}
+
+func (x *Holding) GetTrouble() string {
+	if x != nil {
+		return x.Trouble
+	}
+	return ""
+}
+
 // ServerSetting compares a server's flags with a setting of the whole cluster. Digests stand for secret values.
 type ServerSetting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -684,7 +785,7 @@ type ServerSetting struct {
 
 func (x *ServerSetting) Reset() {
 	*x = ServerSetting{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[7]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -696,7 +797,7 @@ func (x *ServerSetting) String() string {
 func (*ServerSetting) ProtoMessage() {}
 
 func (x *ServerSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[7]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -709,7 +810,7 @@ func (x *ServerSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerSetting.ProtoReflect.Descriptor instead.
 func (*ServerSetting) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ServerSetting) GetName() string {
@@ -753,7 +854,7 @@ type DataStoreStatus struct {
 
 func (x *DataStoreStatus) Reset() {
 	*x = DataStoreStatus{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[8]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -765,7 +866,7 @@ func (x *DataStoreStatus) String() string {
 func (*DataStoreStatus) ProtoMessage() {}
 
 func (x *DataStoreStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[8]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -778,7 +879,7 @@ func (x *DataStoreStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataStoreStatus.ProtoReflect.Descriptor instead.
 func (*DataStoreStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DataStoreStatus) GetBytes() int64 {
@@ -826,7 +927,7 @@ type StoreMember struct {
 
 func (x *StoreMember) Reset() {
 	*x = StoreMember{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[9]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +939,7 @@ func (x *StoreMember) String() string {
 func (*StoreMember) ProtoMessage() {}
 
 func (x *StoreMember) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[9]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +952,7 @@ func (x *StoreMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreMember.ProtoReflect.Descriptor instead.
 func (*StoreMember) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *StoreMember) GetEndpoint() string {
@@ -926,7 +1027,7 @@ type Backups struct {
 
 func (x *Backups) Reset() {
 	*x = Backups{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[10]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -938,7 +1039,7 @@ func (x *Backups) String() string {
 func (*Backups) ProtoMessage() {}
 
 func (x *Backups) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[10]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -951,7 +1052,7 @@ func (x *Backups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backups.ProtoReflect.Descriptor instead.
 func (*Backups) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Backups) GetNewestMs() int64 {
@@ -1012,7 +1113,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[11]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1024,7 +1125,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[11]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1037,7 +1138,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TransferLeadershipRequest) GetServer() string {
@@ -1059,7 +1160,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[12]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1071,7 +1172,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[12]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1185,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *TransferLeadershipResponse) GetFrom() string {
@@ -1118,14 +1219,14 @@ func (x *TransferLeadershipResponse) GetMilliseconds() int64 {
 type RemoveServerRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Server        string                 `protobuf:"bytes,1,opt,name=server,proto3" json:"server,omitempty"` // its name
-	Force         bool                   `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`  // also where too few of those that stay are reachable
+	Force         bool                   `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`  // also where too few of those that stay are reachable, or it has the last copy of a file
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RemoveServerRequest) Reset() {
 	*x = RemoveServerRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[13]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1137,7 +1238,7 @@ func (x *RemoveServerRequest) String() string {
 func (*RemoveServerRequest) ProtoMessage() {}
 
 func (x *RemoveServerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[13]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1150,7 +1251,7 @@ func (x *RemoveServerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveServerRequest.ProtoReflect.Descriptor instead.
 func (*RemoveServerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RemoveServerRequest) GetServer() string {
@@ -1177,7 +1278,7 @@ type RemoveServerResponse struct {
 
 func (x *RemoveServerResponse) Reset() {
 	*x = RemoveServerResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[14]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1189,7 +1290,7 @@ func (x *RemoveServerResponse) String() string {
 func (*RemoveServerResponse) ProtoMessage() {}
 
 func (x *RemoveServerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[14]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1202,7 +1303,7 @@ func (x *RemoveServerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveServerResponse.ProtoReflect.Descriptor instead.
 func (*RemoveServerResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RemoveServerResponse) GetServer() string {
@@ -1228,7 +1329,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[15]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1240,7 +1341,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[15]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1253,7 +1354,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SaveSnapshotRequest) GetHistory() bool {
@@ -1272,7 +1373,7 @@ type SaveSnapshotResponse struct {
 
 func (x *SaveSnapshotResponse) Reset() {
 	*x = SaveSnapshotResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[16]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1284,7 +1385,7 @@ func (x *SaveSnapshotResponse) String() string {
 func (*SaveSnapshotResponse) ProtoMessage() {}
 
 func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[16]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1297,7 +1398,7 @@ func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SaveSnapshotResponse) GetData() []byte {
@@ -1316,7 +1417,7 @@ type RaiseCommandsRequest struct {
 
 func (x *RaiseCommandsRequest) Reset() {
 	*x = RaiseCommandsRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[17]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1328,7 +1429,7 @@ func (x *RaiseCommandsRequest) String() string {
 func (*RaiseCommandsRequest) ProtoMessage() {}
 
 func (x *RaiseCommandsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[17]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1341,7 +1442,7 @@ func (x *RaiseCommandsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseCommandsRequest.ProtoReflect.Descriptor instead.
 func (*RaiseCommandsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RaiseCommandsRequest) GetWithoutBackup() bool {
@@ -1362,7 +1463,7 @@ type RaiseCommandsResponse struct {
 
 func (x *RaiseCommandsResponse) Reset() {
 	*x = RaiseCommandsResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[18]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1374,7 +1475,7 @@ func (x *RaiseCommandsResponse) String() string {
 func (*RaiseCommandsResponse) ProtoMessage() {}
 
 func (x *RaiseCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[18]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1387,7 +1488,7 @@ func (x *RaiseCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseCommandsResponse.ProtoReflect.Descriptor instead.
 func (*RaiseCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RaiseCommandsResponse) GetFrom() int32 {
@@ -1425,7 +1526,7 @@ type FenceNodeRequest struct {
 
 func (x *FenceNodeRequest) Reset() {
 	*x = FenceNodeRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[19]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1437,7 +1538,7 @@ func (x *FenceNodeRequest) String() string {
 func (*FenceNodeRequest) ProtoMessage() {}
 
 func (x *FenceNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[19]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1450,7 +1551,7 @@ func (x *FenceNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceNodeRequest.ProtoReflect.Descriptor instead.
 func (*FenceNodeRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FenceNodeRequest) GetNode() string {
@@ -1495,7 +1596,7 @@ type FenceNodeResponse struct {
 
 func (x *FenceNodeResponse) Reset() {
 	*x = FenceNodeResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[20]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1608,7 @@ func (x *FenceNodeResponse) String() string {
 func (*FenceNodeResponse) ProtoMessage() {}
 
 func (x *FenceNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[20]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1621,7 @@ func (x *FenceNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceNodeResponse.ProtoReflect.Descriptor instead.
 func (*FenceNodeResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FenceNodeResponse) GetNode() string {
@@ -1578,7 +1679,7 @@ type FencedRank struct {
 
 func (x *FencedRank) Reset() {
 	*x = FencedRank{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[21]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1590,7 +1691,7 @@ func (x *FencedRank) String() string {
 func (*FencedRank) ProtoMessage() {}
 
 func (x *FencedRank) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[21]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1603,7 +1704,7 @@ func (x *FencedRank) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FencedRank.ProtoReflect.Descriptor instead.
 func (*FencedRank) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FencedRank) GetJob() string {
@@ -1645,7 +1746,7 @@ type ReleaseDeviceRequest struct {
 
 func (x *ReleaseDeviceRequest) Reset() {
 	*x = ReleaseDeviceRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[22]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1657,7 +1758,7 @@ func (x *ReleaseDeviceRequest) String() string {
 func (*ReleaseDeviceRequest) ProtoMessage() {}
 
 func (x *ReleaseDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[22]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1670,7 +1771,7 @@ func (x *ReleaseDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseDeviceRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReleaseDeviceRequest) GetDevice() string {
@@ -1706,7 +1807,7 @@ type ReleaseDeviceResponse struct {
 
 func (x *ReleaseDeviceResponse) Reset() {
 	*x = ReleaseDeviceResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[23]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1819,7 @@ func (x *ReleaseDeviceResponse) String() string {
 func (*ReleaseDeviceResponse) ProtoMessage() {}
 
 func (x *ReleaseDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[23]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1832,7 @@ func (x *ReleaseDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseDeviceResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReleaseDeviceResponse) GetDevice() string {
@@ -1785,13 +1886,14 @@ type SnapshotInfo struct {
 	HistorySize   int64                  `protobuf:"varint,18,opt,name=history_size,json=historySize,proto3" json:"history_size,omitempty"`                                          // bytes of the history that it has; 0 = none
 	Commands      int32                  `protobuf:"varint,19,opt,name=commands,proto3" json:"commands,omitempty"`                                                                   // version of commands that the cluster used
 	ClusterId     string                 `protobuf:"bytes,20,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`                                                 // empty in a backup of an earlier release
+	Lacks         []string               `protobuf:"bytes,21,rep,name=lacks,proto3" json:"lacks,omitempty"`                                                                          // what a restore needs beside this file, in words
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotInfo) Reset() {
 	*x = SnapshotInfo{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[24]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1803,7 +1905,7 @@ func (x *SnapshotInfo) String() string {
 func (*SnapshotInfo) ProtoMessage() {}
 
 func (x *SnapshotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[24]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1816,7 +1918,7 @@ func (x *SnapshotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotInfo.ProtoReflect.Descriptor instead.
 func (*SnapshotInfo) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SnapshotInfo) GetFile() string {
@@ -1959,6 +2061,13 @@ func (x *SnapshotInfo) GetClusterId() string {
 	return ""
 }
 
+func (x *SnapshotInfo) GetLacks() []string {
+	if x != nil {
+		return x.Lacks
+	}
+	return nil
+}
+
 // ListedSnapshot is a scheduled backup, as its name describes it.
 type ListedSnapshot struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1972,7 +2081,7 @@ type ListedSnapshot struct {
 
 func (x *ListedSnapshot) Reset() {
 	*x = ListedSnapshot{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[25]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1984,7 +2093,7 @@ func (x *ListedSnapshot) String() string {
 func (*ListedSnapshot) ProtoMessage() {}
 
 func (x *ListedSnapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[25]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1997,7 +2106,7 @@ func (x *ListedSnapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedSnapshot.ProtoReflect.Descriptor instead.
 func (*ListedSnapshot) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListedSnapshot) GetFile() string {
@@ -2041,13 +2150,14 @@ type SnapshotRestored struct {
 	Revoked       []string               `protobuf:"bytes,8,rep,name=revoked,proto3" json:"revoked,omitempty"`                      // what was revoked after the backup and stays so, as node/NAME and token/NAME
 	Kept          string                 `protobuf:"bytes,9,opt,name=kept,proto3" json:"kept,omitempty"`                            // directory that holds the former log; empty: there was none
 	LastMs        int64                  `protobuf:"varint,10,opt,name=last_ms,json=lastMs,proto3" json:"last_ms,omitempty"`        // real clock of the last command that was found
+	Lacks         []string               `protobuf:"bytes,11,rep,name=lacks,proto3" json:"lacks,omitempty"`                         // what neither the backup nor the directory has, in words
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotRestored) Reset() {
 	*x = SnapshotRestored{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[26]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2059,7 +2169,7 @@ func (x *SnapshotRestored) String() string {
 func (*SnapshotRestored) ProtoMessage() {}
 
 func (x *SnapshotRestored) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[26]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2072,7 +2182,7 @@ func (x *SnapshotRestored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRestored.ProtoReflect.Descriptor instead.
 func (*SnapshotRestored) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{26}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SnapshotRestored) GetDirectory() string {
@@ -2145,6 +2255,13 @@ func (x *SnapshotRestored) GetLastMs() int64 {
 	return 0
 }
 
+func (x *SnapshotRestored) GetLacks() []string {
+	if x != nil {
+		return x.Lacks
+	}
+	return nil
+}
+
 // Checkup is what `sluice doctor` found.
 type Checkup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2155,7 +2272,7 @@ type Checkup struct {
 
 func (x *Checkup) Reset() {
 	*x = Checkup{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[27]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2167,7 +2284,7 @@ func (x *Checkup) String() string {
 func (*Checkup) ProtoMessage() {}
 
 func (x *Checkup) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[27]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2180,7 +2297,7 @@ func (x *Checkup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkup.ProtoReflect.Descriptor instead.
 func (*Checkup) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Checkup) GetFindings() []*Finding {
@@ -2204,7 +2321,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[28]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2216,7 +2333,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[28]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2229,7 +2346,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{28}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Finding) GetCheck() string {
@@ -2300,7 +2417,7 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\bcommands\x18\n" +
 	" \x01(\x05R\bcommands\x12%\n" +
 	"\x0ecommands_ready\x18\v \x01(\x05R\rcommandsReady\x12,\n" +
-	"\x05store\x18\f \x03(\v2\x16.sluice.v1.StoreMemberR\x05store\"\xc8\a\n" +
+	"\x05store\x18\f \x03(\v2\x16.sluice.v1.StoreMemberR\x05store\"\xf8\a\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x14\n" +
@@ -2332,7 +2449,16 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"data_store\x18\x19 \x01(\v2\x1a.sluice.v1.DataStoreStatusR\tdataStore\x124\n" +
 	"\bsettings\x18\x1e \x03(\v2\x18.sluice.v1.ServerSettingR\bsettings\x12)\n" +
-	"\x10unreadable_files\x18. \x03(\tR\x0funreadableFiles\"g\n" +
+	"\x10unreadable_files\x18. \x03(\tR\x0funreadableFiles\x12.\n" +
+	"\bholdings\x182 \x03(\v2\x12.sluice.v1.HoldingR\bholdings\"\xba\x01\n" +
+	"\aHolding\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
+	"\arebuilt\x18\x03 \x01(\bR\arebuilt\x12\x18\n" +
+	"\alacking\x18\x04 \x01(\x03R\alacking\x12#\n" +
+	"\rlacking_bytes\x18\x05 \x01(\x03R\flackingBytes\x12\x12\n" +
+	"\x04lost\x18\x06 \x01(\x03R\x04lost\x12\x18\n" +
+	"\atrouble\x18\a \x01(\tR\atrouble\"g\n" +
 	"\rServerSetting\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05flags\x18\x02 \x01(\tR\x05flags\x12\x12\n" +
@@ -2412,7 +2538,7 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x16\n" +
 	"\x06health\x18\x02 \x01(\tR\x06health\x12\x12\n" +
 	"\x04code\x18\x03 \x01(\tR\x04code\x12\x14\n" +
-	"\x05index\x18\x04 \x01(\x04R\x05index\"\xf1\x04\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index\"\x87\x05\n" +
 	"\fSnapshotInfo\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x16\n" +
@@ -2435,7 +2561,8 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\fhistory_size\x18\x12 \x01(\x03R\vhistorySize\x12\x1a\n" +
 	"\bcommands\x18\x13 \x01(\x05R\bcommands\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\x14 \x01(\tR\tclusterId\x1a7\n" +
+	"cluster_id\x18\x14 \x01(\tR\tclusterId\x12\x14\n" +
+	"\x05lacks\x18\x15 \x03(\tR\x05lacks\x1a7\n" +
 	"\tJobsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"x\n" +
@@ -2444,7 +2571,7 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x03 \x01(\tR\tclusterId\x12\x19\n" +
-	"\btaken_ms\x18\x04 \x01(\x03R\atakenMs\"\x90\x02\n" +
+	"\btaken_ms\x18\x04 \x01(\x03R\atakenMs\"\xa6\x02\n" +
 	"\x10SnapshotRestored\x12\x1c\n" +
 	"\tdirectory\x18\x01 \x01(\tR\tdirectory\x12\x16\n" +
 	"\x06server\x18\x02 \x01(\tR\x06server\x12\x12\n" +
@@ -2457,7 +2584,8 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\arevoked\x18\b \x03(\tR\arevoked\x12\x12\n" +
 	"\x04kept\x18\t \x01(\tR\x04kept\x12\x17\n" +
 	"\alast_ms\x18\n" +
-	" \x01(\x03R\x06lastMs\"9\n" +
+	" \x01(\x03R\x06lastMs\x12\x14\n" +
+	"\x05lacks\x18\v \x03(\tR\x05lacks\"9\n" +
 	"\aCheckup\x12.\n" +
 	"\bfindings\x18\x01 \x03(\v2\x12.sluice.v1.FindingR\bfindings\"y\n" +
 	"\aFinding\x12\x14\n" +
@@ -2498,7 +2626,7 @@ func file_sluice_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_cluster_proto_rawDescData
 }
 
-var file_sluice_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_sluice_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_sluice_v1_cluster_proto_goTypes = []any{
 	(*KeepAuthorityRequest)(nil),       // 0: sluice.v1.KeepAuthorityRequest
 	(*GetAuthorityRequest)(nil),        // 1: sluice.v1.GetAuthorityRequest
@@ -2507,88 +2635,90 @@ var file_sluice_v1_cluster_proto_goTypes = []any{
 	(*GetMembersRequest)(nil),          // 4: sluice.v1.GetMembersRequest
 	(*GetMembersResponse)(nil),         // 5: sluice.v1.GetMembersResponse
 	(*Member)(nil),                     // 6: sluice.v1.Member
-	(*ServerSetting)(nil),              // 7: sluice.v1.ServerSetting
-	(*DataStoreStatus)(nil),            // 8: sluice.v1.DataStoreStatus
-	(*StoreMember)(nil),                // 9: sluice.v1.StoreMember
-	(*Backups)(nil),                    // 10: sluice.v1.Backups
-	(*TransferLeadershipRequest)(nil),  // 11: sluice.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 12: sluice.v1.TransferLeadershipResponse
-	(*RemoveServerRequest)(nil),        // 13: sluice.v1.RemoveServerRequest
-	(*RemoveServerResponse)(nil),       // 14: sluice.v1.RemoveServerResponse
-	(*SaveSnapshotRequest)(nil),        // 15: sluice.v1.SaveSnapshotRequest
-	(*SaveSnapshotResponse)(nil),       // 16: sluice.v1.SaveSnapshotResponse
-	(*RaiseCommandsRequest)(nil),       // 17: sluice.v1.RaiseCommandsRequest
-	(*RaiseCommandsResponse)(nil),      // 18: sluice.v1.RaiseCommandsResponse
-	(*FenceNodeRequest)(nil),           // 19: sluice.v1.FenceNodeRequest
-	(*FenceNodeResponse)(nil),          // 20: sluice.v1.FenceNodeResponse
-	(*FencedRank)(nil),                 // 21: sluice.v1.FencedRank
-	(*ReleaseDeviceRequest)(nil),       // 22: sluice.v1.ReleaseDeviceRequest
-	(*ReleaseDeviceResponse)(nil),      // 23: sluice.v1.ReleaseDeviceResponse
-	(*SnapshotInfo)(nil),               // 24: sluice.v1.SnapshotInfo
-	(*ListedSnapshot)(nil),             // 25: sluice.v1.ListedSnapshot
-	(*SnapshotRestored)(nil),           // 26: sluice.v1.SnapshotRestored
-	(*Checkup)(nil),                    // 27: sluice.v1.Checkup
-	(*Finding)(nil),                    // 28: sluice.v1.Finding
-	nil,                                // 29: sluice.v1.SnapshotInfo.JobsEntry
-	(*Condition)(nil),                  // 30: sluice.v1.Condition
-	(*MoveNodeRequest)(nil),            // 31: sluice.v1.MoveNodeRequest
-	(*ForgetDevicesRequest)(nil),       // 32: sluice.v1.ForgetDevicesRequest
-	(*DrainNodesRequest)(nil),          // 33: sluice.v1.DrainNodesRequest
-	(*ResumeNodesRequest)(nil),         // 34: sluice.v1.ResumeNodesRequest
-	(*RemoveNodeRequest)(nil),          // 35: sluice.v1.RemoveNodeRequest
-	(*MoveNodeResponse)(nil),           // 36: sluice.v1.MoveNodeResponse
-	(*ForgetDevicesResponse)(nil),      // 37: sluice.v1.ForgetDevicesResponse
-	(*DrainNodesResponse)(nil),         // 38: sluice.v1.DrainNodesResponse
-	(*ResumeNodesResponse)(nil),        // 39: sluice.v1.ResumeNodesResponse
-	(*RemoveNodeResponse)(nil),         // 40: sluice.v1.RemoveNodeResponse
+	(*Holding)(nil),                    // 7: sluice.v1.Holding
+	(*ServerSetting)(nil),              // 8: sluice.v1.ServerSetting
+	(*DataStoreStatus)(nil),            // 9: sluice.v1.DataStoreStatus
+	(*StoreMember)(nil),                // 10: sluice.v1.StoreMember
+	(*Backups)(nil),                    // 11: sluice.v1.Backups
+	(*TransferLeadershipRequest)(nil),  // 12: sluice.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 13: sluice.v1.TransferLeadershipResponse
+	(*RemoveServerRequest)(nil),        // 14: sluice.v1.RemoveServerRequest
+	(*RemoveServerResponse)(nil),       // 15: sluice.v1.RemoveServerResponse
+	(*SaveSnapshotRequest)(nil),        // 16: sluice.v1.SaveSnapshotRequest
+	(*SaveSnapshotResponse)(nil),       // 17: sluice.v1.SaveSnapshotResponse
+	(*RaiseCommandsRequest)(nil),       // 18: sluice.v1.RaiseCommandsRequest
+	(*RaiseCommandsResponse)(nil),      // 19: sluice.v1.RaiseCommandsResponse
+	(*FenceNodeRequest)(nil),           // 20: sluice.v1.FenceNodeRequest
+	(*FenceNodeResponse)(nil),          // 21: sluice.v1.FenceNodeResponse
+	(*FencedRank)(nil),                 // 22: sluice.v1.FencedRank
+	(*ReleaseDeviceRequest)(nil),       // 23: sluice.v1.ReleaseDeviceRequest
+	(*ReleaseDeviceResponse)(nil),      // 24: sluice.v1.ReleaseDeviceResponse
+	(*SnapshotInfo)(nil),               // 25: sluice.v1.SnapshotInfo
+	(*ListedSnapshot)(nil),             // 26: sluice.v1.ListedSnapshot
+	(*SnapshotRestored)(nil),           // 27: sluice.v1.SnapshotRestored
+	(*Checkup)(nil),                    // 28: sluice.v1.Checkup
+	(*Finding)(nil),                    // 29: sluice.v1.Finding
+	nil,                                // 30: sluice.v1.SnapshotInfo.JobsEntry
+	(*Condition)(nil),                  // 31: sluice.v1.Condition
+	(*MoveNodeRequest)(nil),            // 32: sluice.v1.MoveNodeRequest
+	(*ForgetDevicesRequest)(nil),       // 33: sluice.v1.ForgetDevicesRequest
+	(*DrainNodesRequest)(nil),          // 34: sluice.v1.DrainNodesRequest
+	(*ResumeNodesRequest)(nil),         // 35: sluice.v1.ResumeNodesRequest
+	(*RemoveNodeRequest)(nil),          // 36: sluice.v1.RemoveNodeRequest
+	(*MoveNodeResponse)(nil),           // 37: sluice.v1.MoveNodeResponse
+	(*ForgetDevicesResponse)(nil),      // 38: sluice.v1.ForgetDevicesResponse
+	(*DrainNodesResponse)(nil),         // 39: sluice.v1.DrainNodesResponse
+	(*ResumeNodesResponse)(nil),        // 40: sluice.v1.ResumeNodesResponse
+	(*RemoveNodeResponse)(nil),         // 41: sluice.v1.RemoveNodeResponse
 }
 var file_sluice_v1_cluster_proto_depIdxs = []int32{
 	6,  // 0: sluice.v1.GetMembersResponse.members:type_name -> sluice.v1.Member
-	9,  // 1: sluice.v1.GetMembersResponse.store:type_name -> sluice.v1.StoreMember
-	10, // 2: sluice.v1.Member.backups:type_name -> sluice.v1.Backups
-	30, // 3: sluice.v1.Member.books_condition:type_name -> sluice.v1.Condition
-	30, // 4: sluice.v1.Member.store_condition:type_name -> sluice.v1.Condition
-	8,  // 5: sluice.v1.Member.data_store:type_name -> sluice.v1.DataStoreStatus
-	7,  // 6: sluice.v1.Member.settings:type_name -> sluice.v1.ServerSetting
-	30, // 7: sluice.v1.Backups.condition:type_name -> sluice.v1.Condition
-	21, // 8: sluice.v1.FenceNodeResponse.ranks:type_name -> sluice.v1.FencedRank
-	29, // 9: sluice.v1.SnapshotInfo.jobs:type_name -> sluice.v1.SnapshotInfo.JobsEntry
-	28, // 10: sluice.v1.Checkup.findings:type_name -> sluice.v1.Finding
-	4,  // 11: sluice.v1.Cluster.GetMembers:input_type -> sluice.v1.GetMembersRequest
-	11, // 12: sluice.v1.Cluster.TransferLeadership:input_type -> sluice.v1.TransferLeadershipRequest
-	13, // 13: sluice.v1.Cluster.RemoveServer:input_type -> sluice.v1.RemoveServerRequest
-	15, // 14: sluice.v1.Cluster.SaveSnapshot:input_type -> sluice.v1.SaveSnapshotRequest
-	17, // 15: sluice.v1.Cluster.RaiseCommands:input_type -> sluice.v1.RaiseCommandsRequest
-	19, // 16: sluice.v1.Cluster.FenceNode:input_type -> sluice.v1.FenceNodeRequest
-	31, // 17: sluice.v1.Cluster.MoveNode:input_type -> sluice.v1.MoveNodeRequest
-	22, // 18: sluice.v1.Cluster.ReleaseDevice:input_type -> sluice.v1.ReleaseDeviceRequest
-	32, // 19: sluice.v1.Cluster.ForgetDevices:input_type -> sluice.v1.ForgetDevicesRequest
-	33, // 20: sluice.v1.Cluster.DrainNodes:input_type -> sluice.v1.DrainNodesRequest
-	34, // 21: sluice.v1.Cluster.ResumeNodes:input_type -> sluice.v1.ResumeNodesRequest
-	35, // 22: sluice.v1.Cluster.RemoveNode:input_type -> sluice.v1.RemoveNodeRequest
-	1,  // 23: sluice.v1.Cluster.GetAuthority:input_type -> sluice.v1.GetAuthorityRequest
-	2,  // 24: sluice.v1.Cluster.ReplaceAuthority:input_type -> sluice.v1.ReplaceAuthorityRequest
-	0,  // 25: sluice.v1.Cluster.KeepAuthority:input_type -> sluice.v1.KeepAuthorityRequest
-	5,  // 26: sluice.v1.Cluster.GetMembers:output_type -> sluice.v1.GetMembersResponse
-	12, // 27: sluice.v1.Cluster.TransferLeadership:output_type -> sluice.v1.TransferLeadershipResponse
-	14, // 28: sluice.v1.Cluster.RemoveServer:output_type -> sluice.v1.RemoveServerResponse
-	16, // 29: sluice.v1.Cluster.SaveSnapshot:output_type -> sluice.v1.SaveSnapshotResponse
-	18, // 30: sluice.v1.Cluster.RaiseCommands:output_type -> sluice.v1.RaiseCommandsResponse
-	20, // 31: sluice.v1.Cluster.FenceNode:output_type -> sluice.v1.FenceNodeResponse
-	36, // 32: sluice.v1.Cluster.MoveNode:output_type -> sluice.v1.MoveNodeResponse
-	23, // 33: sluice.v1.Cluster.ReleaseDevice:output_type -> sluice.v1.ReleaseDeviceResponse
-	37, // 34: sluice.v1.Cluster.ForgetDevices:output_type -> sluice.v1.ForgetDevicesResponse
-	38, // 35: sluice.v1.Cluster.DrainNodes:output_type -> sluice.v1.DrainNodesResponse
-	39, // 36: sluice.v1.Cluster.ResumeNodes:output_type -> sluice.v1.ResumeNodesResponse
-	40, // 37: sluice.v1.Cluster.RemoveNode:output_type -> sluice.v1.RemoveNodeResponse
-	3,  // 38: sluice.v1.Cluster.GetAuthority:output_type -> sluice.v1.Authority
-	3,  // 39: sluice.v1.Cluster.ReplaceAuthority:output_type -> sluice.v1.Authority
-	3,  // 40: sluice.v1.Cluster.KeepAuthority:output_type -> sluice.v1.Authority
-	26, // [26:41] is the sub-list for method output_type
-	11, // [11:26] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	10, // 1: sluice.v1.GetMembersResponse.store:type_name -> sluice.v1.StoreMember
+	11, // 2: sluice.v1.Member.backups:type_name -> sluice.v1.Backups
+	31, // 3: sluice.v1.Member.books_condition:type_name -> sluice.v1.Condition
+	31, // 4: sluice.v1.Member.store_condition:type_name -> sluice.v1.Condition
+	9,  // 5: sluice.v1.Member.data_store:type_name -> sluice.v1.DataStoreStatus
+	8,  // 6: sluice.v1.Member.settings:type_name -> sluice.v1.ServerSetting
+	7,  // 7: sluice.v1.Member.holdings:type_name -> sluice.v1.Holding
+	31, // 8: sluice.v1.Backups.condition:type_name -> sluice.v1.Condition
+	22, // 9: sluice.v1.FenceNodeResponse.ranks:type_name -> sluice.v1.FencedRank
+	30, // 10: sluice.v1.SnapshotInfo.jobs:type_name -> sluice.v1.SnapshotInfo.JobsEntry
+	29, // 11: sluice.v1.Checkup.findings:type_name -> sluice.v1.Finding
+	4,  // 12: sluice.v1.Cluster.GetMembers:input_type -> sluice.v1.GetMembersRequest
+	12, // 13: sluice.v1.Cluster.TransferLeadership:input_type -> sluice.v1.TransferLeadershipRequest
+	14, // 14: sluice.v1.Cluster.RemoveServer:input_type -> sluice.v1.RemoveServerRequest
+	16, // 15: sluice.v1.Cluster.SaveSnapshot:input_type -> sluice.v1.SaveSnapshotRequest
+	18, // 16: sluice.v1.Cluster.RaiseCommands:input_type -> sluice.v1.RaiseCommandsRequest
+	20, // 17: sluice.v1.Cluster.FenceNode:input_type -> sluice.v1.FenceNodeRequest
+	32, // 18: sluice.v1.Cluster.MoveNode:input_type -> sluice.v1.MoveNodeRequest
+	23, // 19: sluice.v1.Cluster.ReleaseDevice:input_type -> sluice.v1.ReleaseDeviceRequest
+	33, // 20: sluice.v1.Cluster.ForgetDevices:input_type -> sluice.v1.ForgetDevicesRequest
+	34, // 21: sluice.v1.Cluster.DrainNodes:input_type -> sluice.v1.DrainNodesRequest
+	35, // 22: sluice.v1.Cluster.ResumeNodes:input_type -> sluice.v1.ResumeNodesRequest
+	36, // 23: sluice.v1.Cluster.RemoveNode:input_type -> sluice.v1.RemoveNodeRequest
+	1,  // 24: sluice.v1.Cluster.GetAuthority:input_type -> sluice.v1.GetAuthorityRequest
+	2,  // 25: sluice.v1.Cluster.ReplaceAuthority:input_type -> sluice.v1.ReplaceAuthorityRequest
+	0,  // 26: sluice.v1.Cluster.KeepAuthority:input_type -> sluice.v1.KeepAuthorityRequest
+	5,  // 27: sluice.v1.Cluster.GetMembers:output_type -> sluice.v1.GetMembersResponse
+	13, // 28: sluice.v1.Cluster.TransferLeadership:output_type -> sluice.v1.TransferLeadershipResponse
+	15, // 29: sluice.v1.Cluster.RemoveServer:output_type -> sluice.v1.RemoveServerResponse
+	17, // 30: sluice.v1.Cluster.SaveSnapshot:output_type -> sluice.v1.SaveSnapshotResponse
+	19, // 31: sluice.v1.Cluster.RaiseCommands:output_type -> sluice.v1.RaiseCommandsResponse
+	21, // 32: sluice.v1.Cluster.FenceNode:output_type -> sluice.v1.FenceNodeResponse
+	37, // 33: sluice.v1.Cluster.MoveNode:output_type -> sluice.v1.MoveNodeResponse
+	24, // 34: sluice.v1.Cluster.ReleaseDevice:output_type -> sluice.v1.ReleaseDeviceResponse
+	38, // 35: sluice.v1.Cluster.ForgetDevices:output_type -> sluice.v1.ForgetDevicesResponse
+	39, // 36: sluice.v1.Cluster.DrainNodes:output_type -> sluice.v1.DrainNodesResponse
+	40, // 37: sluice.v1.Cluster.ResumeNodes:output_type -> sluice.v1.ResumeNodesResponse
+	41, // 38: sluice.v1.Cluster.RemoveNode:output_type -> sluice.v1.RemoveNodeResponse
+	3,  // 39: sluice.v1.Cluster.GetAuthority:output_type -> sluice.v1.Authority
+	3,  // 40: sluice.v1.Cluster.ReplaceAuthority:output_type -> sluice.v1.Authority
+	3,  // 41: sluice.v1.Cluster.KeepAuthority:output_type -> sluice.v1.Authority
+	27, // [27:42] is the sub-list for method output_type
+	12, // [12:27] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_cluster_proto_init() }
@@ -2605,7 +2735,7 @@ func file_sluice_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_cluster_proto_rawDesc), len(file_sluice_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

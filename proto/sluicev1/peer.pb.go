@@ -1114,15 +1114,261 @@ func (x *HistoryChunk) GetLines() []byte {
 	return nil
 }
 
+type ListHeldRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // as in Holding
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListHeldRequest) Reset() {
+	*x = ListHeldRequest{}
+	mi := &file_sluice_v1_peer_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListHeldRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListHeldRequest) ProtoMessage() {}
+
+func (x *ListHeldRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_peer_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListHeldRequest.ProtoReflect.Descriptor instead.
+func (*ListHeldRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ListHeldRequest) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+type ListHeldResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Items         []*HeldItem            `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListHeldResponse) Reset() {
+	*x = ListHeldResponse{}
+	mi := &file_sluice_v1_peer_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListHeldResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListHeldResponse) ProtoMessage() {}
+
+func (x *ListHeldResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_peer_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListHeldResponse.ProtoReflect.Descriptor instead.
+func (*ListHeldResponse) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *ListHeldResponse) GetItems() []*HeldItem {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+// HeldItem is a file of code, or an hour of trends.
+type HeldItem struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`                                // of a file, in the data directory
+	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`                             // of a file
+	AtMs          int64                  `protobuf:"varint,3,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`                   // a file's last use, or the hour's start
+	ObservedMs    int64                  `protobuf:"varint,4,opt,name=observed_ms,json=observedMs,proto3" json:"observed_ms,omitempty"` // of an hour
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HeldItem) Reset() {
+	*x = HeldItem{}
+	mi := &file_sluice_v1_peer_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeldItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeldItem) ProtoMessage() {}
+
+func (x *HeldItem) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_peer_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeldItem.ProtoReflect.Descriptor instead.
+func (*HeldItem) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *HeldItem) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *HeldItem) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *HeldItem) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *HeldItem) GetObservedMs() int64 {
+	if x != nil {
+		return x.ObservedMs
+	}
+	return 0
+}
+
+type ListLackingRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLackingRequest) Reset() {
+	*x = ListLackingRequest{}
+	mi := &file_sluice_v1_peer_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLackingRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLackingRequest) ProtoMessage() {}
+
+func (x *ListLackingRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_peer_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLackingRequest.ProtoReflect.Descriptor instead.
+func (*ListLackingRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{25}
+}
+
+type ListLackingResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Server        string                 `protobuf:"bytes,1,opt,name=server,proto3" json:"server,omitempty"`
+	Names         []string               `protobuf:"bytes,2,rep,name=names,proto3" json:"names,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLackingResponse) Reset() {
+	*x = ListLackingResponse{}
+	mi := &file_sluice_v1_peer_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLackingResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLackingResponse) ProtoMessage() {}
+
+func (x *ListLackingResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_peer_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLackingResponse.ProtoReflect.Descriptor instead.
+func (*ListLackingResponse) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *ListLackingResponse) GetServer() string {
+	if x != nil {
+		return x.Server
+	}
+	return ""
+}
+
+func (x *ListLackingResponse) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
 type FetchTrendsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	FromMs        int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"` // earlier releases ignore it, and send all
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FetchTrendsRequest) Reset() {
 	*x = FetchTrendsRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[22]
+	mi := &file_sluice_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1134,7 +1380,7 @@ func (x *FetchTrendsRequest) String() string {
 func (*FetchTrendsRequest) ProtoMessage() {}
 
 func (x *FetchTrendsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[22]
+	mi := &file_sluice_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1147,7 +1393,14 @@ func (x *FetchTrendsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTrendsRequest.ProtoReflect.Descriptor instead.
 func (*FetchTrendsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *FetchTrendsRequest) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
 }
 
 type TrendsChunk struct {
@@ -1159,7 +1412,7 @@ type TrendsChunk struct {
 
 func (x *TrendsChunk) Reset() {
 	*x = TrendsChunk{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[23]
+	mi := &file_sluice_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1171,7 +1424,7 @@ func (x *TrendsChunk) String() string {
 func (*TrendsChunk) ProtoMessage() {}
 
 func (x *TrendsChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[23]
+	mi := &file_sluice_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1184,7 +1437,7 @@ func (x *TrendsChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrendsChunk.ProtoReflect.Descriptor instead.
 func (*TrendsChunk) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *TrendsChunk) GetRows() []byte {
@@ -1213,7 +1466,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[24]
+	mi := &file_sluice_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1225,7 +1478,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[24]
+	mi := &file_sluice_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1238,7 +1491,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DescribeRequest) GetRead() bool {
@@ -1290,7 +1543,7 @@ type Live struct {
 
 func (x *Live) Reset() {
 	*x = Live{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[25]
+	mi := &file_sluice_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1302,7 +1555,7 @@ func (x *Live) String() string {
 func (*Live) ProtoMessage() {}
 
 func (x *Live) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[25]
+	mi := &file_sluice_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1315,7 +1568,7 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Live.ProtoReflect.Descriptor instead.
 func (*Live) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Live) GetSamples() []*Sample {
@@ -1356,7 +1609,7 @@ type NodeHeard struct {
 
 func (x *NodeHeard) Reset() {
 	*x = NodeHeard{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[26]
+	mi := &file_sluice_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1368,7 +1621,7 @@ func (x *NodeHeard) String() string {
 func (*NodeHeard) ProtoMessage() {}
 
 func (x *NodeHeard) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[26]
+	mi := &file_sluice_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1381,7 +1634,7 @@ func (x *NodeHeard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeHeard.ProtoReflect.Descriptor instead.
 func (*NodeHeard) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *NodeHeard) GetId() string {
@@ -1424,6 +1677,7 @@ type DescribeResponse struct {
 	FeedsFailing     []*FeedFault     `protobuf:"bytes,40,rep,name=feeds_failing,json=feedsFailing,proto3" json:"feeds_failing,omitempty"`
 	Join             *JoinStatus      `protobuf:"bytes,66,opt,name=join,proto3" json:"join,omitempty"` // absent once the server votes and has caught up
 	UnreadableFiles  []string         `protobuf:"bytes,67,rep,name=unreadable_files,json=unreadableFiles,proto3" json:"unreadable_files,omitempty"`
+	Holdings         []*Holding       `protobuf:"bytes,70,rep,name=holdings,proto3" json:"holdings,omitempty"`
 	Live             *Live            `protobuf:"bytes,50,opt,name=live,proto3" json:"live,omitempty"`                                                 // as it was asked for; of a leader alone
 	BooksCopy        string           `protobuf:"bytes,18,opt,name=books_copy,json=booksCopy,proto3" json:"books_copy,omitempty"`                      // see Member
 	Keyless          bool             `protobuf:"varint,19,opt,name=keyless,proto3" json:"keyless,omitempty"`                                          // it does not hold the authority's key
@@ -1443,7 +1697,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[27]
+	mi := &file_sluice_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1709,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[27]
+	mi := &file_sluice_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1722,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DescribeResponse) GetId() string {
@@ -1607,6 +1861,13 @@ func (x *DescribeResponse) GetJoin() *JoinStatus {
 func (x *DescribeResponse) GetUnreadableFiles() []string {
 	if x != nil {
 		return x.UnreadableFiles
+	}
+	return nil
+}
+
+func (x *DescribeResponse) GetHoldings() []*Holding {
+	if x != nil {
+		return x.Holdings
 	}
 	return nil
 }
@@ -1771,8 +2032,23 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\x13FetchHistoryRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\"$\n" +
 	"\fHistoryChunk\x12\x14\n" +
-	"\x05lines\x18\x01 \x01(\fR\x05lines\"\x14\n" +
-	"\x12FetchTrendsRequest\"!\n" +
+	"\x05lines\x18\x01 \x01(\fR\x05lines\"%\n" +
+	"\x0fListHeldRequest\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\"=\n" +
+	"\x10ListHeldResponse\x12)\n" +
+	"\x05items\x18\x01 \x03(\v2\x13.sluice.v1.HeldItemR\x05items\"j\n" +
+	"\bHeldItem\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x13\n" +
+	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\x12\x1f\n" +
+	"\vobserved_ms\x18\x04 \x01(\x03R\n" +
+	"observedMs\"\x14\n" +
+	"\x12ListLackingRequest\"C\n" +
+	"\x13ListLackingResponse\x12\x16\n" +
+	"\x06server\x18\x01 \x01(\tR\x06server\x12\x14\n" +
+	"\x05names\x18\x02 \x03(\tR\x05names\"-\n" +
+	"\x12FetchTrendsRequest\x12\x17\n" +
+	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\"!\n" +
 	"\vTrendsChunk\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\fR\x04rows\"{\n" +
 	"\x0fDescribeRequest\x12\x12\n" +
@@ -1788,7 +2064,8 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\bprogress\x18) \x03(\v2\x16.sluice.v1.RunProgressR\bprogress\"8\n" +
 	"\tNodeHeard\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
-	"\tsilent_ms\x18\x02 \x01(\x03R\bsilentMs\"\xf3\t\n" +
+	"\tsilent_ms\x18\x02 \x01(\x03R\bsilentMs\"\xa3\n" +
+	"\n" +
 	"\x10DescribeResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x18\n" +
@@ -1811,7 +2088,8 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\x06trusts\x18\x11 \x01(\fR\x06trusts\x129\n" +
 	"\rfeeds_failing\x18( \x03(\v2\x14.sluice.v1.FeedFaultR\ffeedsFailing\x12)\n" +
 	"\x04join\x18B \x01(\v2\x15.sluice.v1.JoinStatusR\x04join\x12)\n" +
-	"\x10unreadable_files\x18C \x03(\tR\x0funreadableFiles\x12#\n" +
+	"\x10unreadable_files\x18C \x03(\tR\x0funreadableFiles\x12.\n" +
+	"\bholdings\x18F \x03(\v2\x12.sluice.v1.HoldingR\bholdings\x12#\n" +
 	"\x04live\x182 \x01(\v2\x0f.sluice.v1.LiveR\x04live\x12\x1d\n" +
 	"\n" +
 	"books_copy\x18\x12 \x01(\tR\tbooksCopy\x12\x18\n" +
@@ -1826,7 +2104,7 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"data_store\x18\x1a \x01(\v2\x1a.sluice.v1.DataStoreStatusR\tdataStore\x124\n" +
 	"\bsettings\x18\x1e \x03(\v2\x18.sluice.v1.ServerSettingR\bsettings\x12*\n" +
 	"\x06faults\x18\x1f \x03(\v2\x12.sluice.v1.FindingR\x06faults\x129\n" +
-	"\fstore_member\x18  \x01(\v2\x16.sluice.v1.StoreMemberR\vstoreMember2\x8e\b\n" +
+	"\fstore_member\x18  \x01(\v2\x16.sluice.v1.StoreMemberR\vstoreMember2\xa1\t\n" +
 	"\x04Peer\x12@\n" +
 	"\aPropose\x12\x19.sluice.v1.ProposeRequest\x1a\x1a.sluice.v1.ProposeResponse\x127\n" +
 	"\x04Join\x12\x16.sluice.v1.JoinRequest\x1a\x17.sluice.v1.JoinResponse\x12U\n" +
@@ -1835,6 +2113,8 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"CancelJoin\x12\x16.sluice.v1.JoinRequest\x1a\x17.sluice.v1.JoinResponse\x12I\n" +
 	"\fFetchHistory\x12\x1e.sluice.v1.FetchHistoryRequest\x1a\x17.sluice.v1.HistoryChunk0\x01\x12F\n" +
 	"\vFetchTrends\x12\x1d.sluice.v1.FetchTrendsRequest\x1a\x16.sluice.v1.TrendsChunk0\x01\x12C\n" +
+	"\bListHeld\x12\x1a.sluice.v1.ListHeldRequest\x1a\x1b.sluice.v1.ListHeldResponse\x12L\n" +
+	"\vListLacking\x12\x1d.sluice.v1.ListLackingRequest\x1a\x1e.sluice.v1.ListLackingResponse\x12C\n" +
 	"\bDescribe\x12\x1a.sluice.v1.DescribeRequest\x1a\x1b.sluice.v1.DescribeResponse\x12>\n" +
 	"\aCertify\x12\x18.sluice.v1.EnrollRequest\x1a\x19.sluice.v1.EnrollResponse\x12U\n" +
 	"\x0eShareAuthority\x12 .sluice.v1.ShareAuthorityRequest\x1a!.sluice.v1.ShareAuthorityResponse\x129\n" +
@@ -1857,7 +2137,7 @@ func file_sluice_v1_peer_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_peer_proto_rawDescData
 }
 
-var file_sluice_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_sluice_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_sluice_v1_peer_proto_goTypes = []any{
 	(*GetSetupRequest)(nil),        // 0: sluice.v1.GetSetupRequest
 	(*GetSetupResponse)(nil),       // 1: sluice.v1.GetSetupResponse
@@ -1881,78 +2161,90 @@ var file_sluice_v1_peer_proto_goTypes = []any{
 	(*JoinStatus)(nil),             // 19: sluice.v1.JoinStatus
 	(*FetchHistoryRequest)(nil),    // 20: sluice.v1.FetchHistoryRequest
 	(*HistoryChunk)(nil),           // 21: sluice.v1.HistoryChunk
-	(*FetchTrendsRequest)(nil),     // 22: sluice.v1.FetchTrendsRequest
-	(*TrendsChunk)(nil),            // 23: sluice.v1.TrendsChunk
-	(*DescribeRequest)(nil),        // 24: sluice.v1.DescribeRequest
-	(*Live)(nil),                   // 25: sluice.v1.Live
-	(*NodeHeard)(nil),              // 26: sluice.v1.NodeHeard
-	(*DescribeResponse)(nil),       // 27: sluice.v1.DescribeResponse
-	(*Checkup)(nil),                // 28: sluice.v1.Checkup
-	(*Sample)(nil),                 // 29: sluice.v1.Sample
-	(*RunUsage)(nil),               // 30: sluice.v1.RunUsage
-	(*RunProgress)(nil),            // 31: sluice.v1.RunProgress
-	(*Backups)(nil),                // 32: sluice.v1.Backups
-	(*FeedFault)(nil),              // 33: sluice.v1.FeedFault
-	(*Condition)(nil),              // 34: sluice.v1.Condition
-	(*DataStoreStatus)(nil),        // 35: sluice.v1.DataStoreStatus
-	(*ServerSetting)(nil),          // 36: sluice.v1.ServerSetting
-	(*Finding)(nil),                // 37: sluice.v1.Finding
-	(*StoreMember)(nil),            // 38: sluice.v1.StoreMember
-	(*EnrollRequest)(nil),          // 39: sluice.v1.EnrollRequest
-	(*EnrollResponse)(nil),         // 40: sluice.v1.EnrollResponse
+	(*ListHeldRequest)(nil),        // 22: sluice.v1.ListHeldRequest
+	(*ListHeldResponse)(nil),       // 23: sluice.v1.ListHeldResponse
+	(*HeldItem)(nil),               // 24: sluice.v1.HeldItem
+	(*ListLackingRequest)(nil),     // 25: sluice.v1.ListLackingRequest
+	(*ListLackingResponse)(nil),    // 26: sluice.v1.ListLackingResponse
+	(*FetchTrendsRequest)(nil),     // 27: sluice.v1.FetchTrendsRequest
+	(*TrendsChunk)(nil),            // 28: sluice.v1.TrendsChunk
+	(*DescribeRequest)(nil),        // 29: sluice.v1.DescribeRequest
+	(*Live)(nil),                   // 30: sluice.v1.Live
+	(*NodeHeard)(nil),              // 31: sluice.v1.NodeHeard
+	(*DescribeResponse)(nil),       // 32: sluice.v1.DescribeResponse
+	(*Checkup)(nil),                // 33: sluice.v1.Checkup
+	(*Sample)(nil),                 // 34: sluice.v1.Sample
+	(*RunUsage)(nil),               // 35: sluice.v1.RunUsage
+	(*RunProgress)(nil),            // 36: sluice.v1.RunProgress
+	(*Backups)(nil),                // 37: sluice.v1.Backups
+	(*FeedFault)(nil),              // 38: sluice.v1.FeedFault
+	(*Holding)(nil),                // 39: sluice.v1.Holding
+	(*Condition)(nil),              // 40: sluice.v1.Condition
+	(*DataStoreStatus)(nil),        // 41: sluice.v1.DataStoreStatus
+	(*ServerSetting)(nil),          // 42: sluice.v1.ServerSetting
+	(*Finding)(nil),                // 43: sluice.v1.Finding
+	(*StoreMember)(nil),            // 44: sluice.v1.StoreMember
+	(*EnrollRequest)(nil),          // 45: sluice.v1.EnrollRequest
+	(*EnrollResponse)(nil),         // 46: sluice.v1.EnrollResponse
 }
 var file_sluice_v1_peer_proto_depIdxs = []int32{
-	28, // 0: sluice.v1.ExamineResponse.checkup:type_name -> sluice.v1.Checkup
-	29, // 1: sluice.v1.Live.samples:type_name -> sluice.v1.Sample
-	26, // 2: sluice.v1.Live.nodes:type_name -> sluice.v1.NodeHeard
-	30, // 3: sluice.v1.Live.usage:type_name -> sluice.v1.RunUsage
-	31, // 4: sluice.v1.Live.progress:type_name -> sluice.v1.RunProgress
-	32, // 5: sluice.v1.DescribeResponse.backups:type_name -> sluice.v1.Backups
-	33, // 6: sluice.v1.DescribeResponse.feeds_failing:type_name -> sluice.v1.FeedFault
-	19, // 7: sluice.v1.DescribeResponse.join:type_name -> sluice.v1.JoinStatus
-	25, // 8: sluice.v1.DescribeResponse.live:type_name -> sluice.v1.Live
-	34, // 9: sluice.v1.DescribeResponse.books_condition:type_name -> sluice.v1.Condition
-	34, // 10: sluice.v1.DescribeResponse.store_condition:type_name -> sluice.v1.Condition
-	34, // 11: sluice.v1.DescribeResponse.notices_condition:type_name -> sluice.v1.Condition
-	35, // 12: sluice.v1.DescribeResponse.data_store:type_name -> sluice.v1.DataStoreStatus
-	36, // 13: sluice.v1.DescribeResponse.settings:type_name -> sluice.v1.ServerSetting
-	37, // 14: sluice.v1.DescribeResponse.faults:type_name -> sluice.v1.Finding
-	38, // 15: sluice.v1.DescribeResponse.store_member:type_name -> sluice.v1.StoreMember
-	13, // 16: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
-	15, // 17: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
-	17, // 18: sluice.v1.Peer.CheckAddresses:input_type -> sluice.v1.CheckAddressesRequest
-	15, // 19: sluice.v1.Peer.CancelJoin:input_type -> sluice.v1.JoinRequest
-	20, // 20: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
-	22, // 21: sluice.v1.Peer.FetchTrends:input_type -> sluice.v1.FetchTrendsRequest
-	24, // 22: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
-	39, // 23: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
-	11, // 24: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
-	15, // 25: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
-	7,  // 26: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
-	9,  // 27: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
-	4,  // 28: sluice.v1.Peer.GetTime:input_type -> sluice.v1.GetTimeRequest
-	0,  // 29: sluice.v1.Peer.GetSetup:input_type -> sluice.v1.GetSetupRequest
-	2,  // 30: sluice.v1.Peer.JoinEtcd:input_type -> sluice.v1.JoinEtcdRequest
-	14, // 31: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
-	16, // 32: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
-	18, // 33: sluice.v1.Peer.CheckAddresses:output_type -> sluice.v1.CheckAddressesResponse
-	16, // 34: sluice.v1.Peer.CancelJoin:output_type -> sluice.v1.JoinResponse
-	21, // 35: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
-	23, // 36: sluice.v1.Peer.FetchTrends:output_type -> sluice.v1.TrendsChunk
-	27, // 37: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
-	40, // 38: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
-	12, // 39: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
-	6,  // 40: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
-	8,  // 41: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
-	10, // 42: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
-	5,  // 43: sluice.v1.Peer.GetTime:output_type -> sluice.v1.GetTimeResponse
-	1,  // 44: sluice.v1.Peer.GetSetup:output_type -> sluice.v1.GetSetupResponse
-	3,  // 45: sluice.v1.Peer.JoinEtcd:output_type -> sluice.v1.JoinEtcdResponse
-	31, // [31:46] is the sub-list for method output_type
-	16, // [16:31] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	33, // 0: sluice.v1.ExamineResponse.checkup:type_name -> sluice.v1.Checkup
+	24, // 1: sluice.v1.ListHeldResponse.items:type_name -> sluice.v1.HeldItem
+	34, // 2: sluice.v1.Live.samples:type_name -> sluice.v1.Sample
+	31, // 3: sluice.v1.Live.nodes:type_name -> sluice.v1.NodeHeard
+	35, // 4: sluice.v1.Live.usage:type_name -> sluice.v1.RunUsage
+	36, // 5: sluice.v1.Live.progress:type_name -> sluice.v1.RunProgress
+	37, // 6: sluice.v1.DescribeResponse.backups:type_name -> sluice.v1.Backups
+	38, // 7: sluice.v1.DescribeResponse.feeds_failing:type_name -> sluice.v1.FeedFault
+	19, // 8: sluice.v1.DescribeResponse.join:type_name -> sluice.v1.JoinStatus
+	39, // 9: sluice.v1.DescribeResponse.holdings:type_name -> sluice.v1.Holding
+	30, // 10: sluice.v1.DescribeResponse.live:type_name -> sluice.v1.Live
+	40, // 11: sluice.v1.DescribeResponse.books_condition:type_name -> sluice.v1.Condition
+	40, // 12: sluice.v1.DescribeResponse.store_condition:type_name -> sluice.v1.Condition
+	40, // 13: sluice.v1.DescribeResponse.notices_condition:type_name -> sluice.v1.Condition
+	41, // 14: sluice.v1.DescribeResponse.data_store:type_name -> sluice.v1.DataStoreStatus
+	42, // 15: sluice.v1.DescribeResponse.settings:type_name -> sluice.v1.ServerSetting
+	43, // 16: sluice.v1.DescribeResponse.faults:type_name -> sluice.v1.Finding
+	44, // 17: sluice.v1.DescribeResponse.store_member:type_name -> sluice.v1.StoreMember
+	13, // 18: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
+	15, // 19: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
+	17, // 20: sluice.v1.Peer.CheckAddresses:input_type -> sluice.v1.CheckAddressesRequest
+	15, // 21: sluice.v1.Peer.CancelJoin:input_type -> sluice.v1.JoinRequest
+	20, // 22: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
+	27, // 23: sluice.v1.Peer.FetchTrends:input_type -> sluice.v1.FetchTrendsRequest
+	22, // 24: sluice.v1.Peer.ListHeld:input_type -> sluice.v1.ListHeldRequest
+	25, // 25: sluice.v1.Peer.ListLacking:input_type -> sluice.v1.ListLackingRequest
+	29, // 26: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
+	45, // 27: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
+	11, // 28: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
+	15, // 29: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
+	7,  // 30: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
+	9,  // 31: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
+	4,  // 32: sluice.v1.Peer.GetTime:input_type -> sluice.v1.GetTimeRequest
+	0,  // 33: sluice.v1.Peer.GetSetup:input_type -> sluice.v1.GetSetupRequest
+	2,  // 34: sluice.v1.Peer.JoinEtcd:input_type -> sluice.v1.JoinEtcdRequest
+	14, // 35: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
+	16, // 36: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
+	18, // 37: sluice.v1.Peer.CheckAddresses:output_type -> sluice.v1.CheckAddressesResponse
+	16, // 38: sluice.v1.Peer.CancelJoin:output_type -> sluice.v1.JoinResponse
+	21, // 39: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
+	28, // 40: sluice.v1.Peer.FetchTrends:output_type -> sluice.v1.TrendsChunk
+	23, // 41: sluice.v1.Peer.ListHeld:output_type -> sluice.v1.ListHeldResponse
+	26, // 42: sluice.v1.Peer.ListLacking:output_type -> sluice.v1.ListLackingResponse
+	32, // 43: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
+	46, // 44: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
+	12, // 45: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
+	6,  // 46: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
+	8,  // 47: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
+	10, // 48: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
+	5,  // 49: sluice.v1.Peer.GetTime:output_type -> sluice.v1.GetTimeResponse
+	1,  // 50: sluice.v1.Peer.GetSetup:output_type -> sluice.v1.GetSetupResponse
+	3,  // 51: sluice.v1.Peer.JoinEtcd:output_type -> sluice.v1.JoinEtcdResponse
+	35, // [35:52] is the sub-list for method output_type
+	18, // [18:35] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_peer_proto_init() }
@@ -1970,7 +2262,7 @@ func file_sluice_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_peer_proto_rawDesc), len(file_sluice_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -25,6 +25,8 @@ const (
 	Peer_CancelJoin_FullMethodName     = "/sluice.v1.Peer/CancelJoin"
 	Peer_FetchHistory_FullMethodName   = "/sluice.v1.Peer/FetchHistory"
 	Peer_FetchTrends_FullMethodName    = "/sluice.v1.Peer/FetchTrends"
+	Peer_ListHeld_FullMethodName       = "/sluice.v1.Peer/ListHeld"
+	Peer_ListLacking_FullMethodName    = "/sluice.v1.Peer/ListLacking"
 	Peer_Describe_FullMethodName       = "/sluice.v1.Peer/Describe"
 	Peer_Certify_FullMethodName        = "/sluice.v1.Peer/Certify"
 	Peer_ShareAuthority_FullMethodName = "/sluice.v1.Peer/ShareAuthority"
@@ -53,8 +55,12 @@ type PeerClient interface {
 	// FetchHistory streams history entries after an index, for a server whose
 	// state came as a snapshot.
 	FetchHistory(ctx context.Context, in *FetchHistoryRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[HistoryChunk], error)
-	// FetchTrends streams the last 30 days of all places, for a server that has none.
+	// FetchTrends streams the last 30 days of all places, for a server that lacks some.
 	FetchTrends(ctx context.Context, in *FetchTrendsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[TrendsChunk], error)
+	// ListHeld lists what the server holds of a kind whose items the log does not list.
+	ListHeld(ctx context.Context, in *ListHeldRequest, opts ...grpc.CallOption) (*ListHeldResponse, error)
+	// ListLacking names the data sets and results that the server has yet to copy, and has it begin at once.
+	ListLacking(ctx context.Context, in *ListLackingRequest, opts ...grpc.CallOption) (*ListLackingResponse, error)
 	// Describe tells what only the answering server knows.
 	Describe(ctx context.Context, in *DescribeRequest, opts ...grpc.CallOption) (*DescribeResponse, error)
 	// Certify asks a server that holds the authority's key for what Enroll answers: for the
@@ -165,6 +171,26 @@ func (c *peerClient) FetchTrends(ctx context.Context, in *FetchTrendsRequest, op
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Peer_FetchTrendsClient = grpc.ServerStreamingClient[TrendsChunk]
 
+func (c *peerClient) ListHeld(ctx context.Context, in *ListHeldRequest, opts ...grpc.CallOption) (*ListHeldResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListHeldResponse)
+	err := c.cc.Invoke(ctx, Peer_ListHeld_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *peerClient) ListLacking(ctx context.Context, in *ListLackingRequest, opts ...grpc.CallOption) (*ListLackingResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListLackingResponse)
+	err := c.cc.Invoke(ctx, Peer_ListLacking_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *peerClient) Describe(ctx context.Context, in *DescribeRequest, opts ...grpc.CallOption) (*DescribeResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DescribeResponse)
@@ -272,8 +298,12 @@ type PeerServer interface {
 	// FetchHistory streams history entries after an index, for a server whose
 	// state came as a snapshot.
 	FetchHistory(*FetchHistoryRequest, grpc.ServerStreamingServer[HistoryChunk]) error
-	// FetchTrends streams the last 30 days of all places, for a server that has none.
+	// FetchTrends streams the last 30 days of all places, for a server that lacks some.
 	FetchTrends(*FetchTrendsRequest, grpc.ServerStreamingServer[TrendsChunk]) error
+	// ListHeld lists what the server holds of a kind whose items the log does not list.
+	ListHeld(context.Context, *ListHeldRequest) (*ListHeldResponse, error)
+	// ListLacking names the data sets and results that the server has yet to copy, and has it begin at once.
+	ListLacking(context.Context, *ListLackingRequest) (*ListLackingResponse, error)
 	// Describe tells what only the answering server knows.
 	Describe(context.Context, *DescribeRequest) (*DescribeResponse, error)
 	// Certify asks a server that holds the authority's key for what Enroll answers: for the
@@ -323,6 +353,12 @@ func (UnimplementedPeerServer) FetchHistory(*FetchHistoryRequest, grpc.ServerStr
 }
 func (UnimplementedPeerServer) FetchTrends(*FetchTrendsRequest, grpc.ServerStreamingServer[TrendsChunk]) error {
 	return status.Error(codes.Unimplemented, "method FetchTrends not implemented")
+}
+func (UnimplementedPeerServer) ListHeld(context.Context, *ListHeldRequest) (*ListHeldResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListHeld not implemented")
+}
+func (UnimplementedPeerServer) ListLacking(context.Context, *ListLackingRequest) (*ListLackingResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListLacking not implemented")
 }
 func (UnimplementedPeerServer) Describe(context.Context, *DescribeRequest) (*DescribeResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Describe not implemented")
@@ -465,6 +501,42 @@ func _Peer_FetchTrends_Handler(srv interface{}, stream grpc.ServerStream) error 
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Peer_FetchTrendsServer = grpc.ServerStreamingServer[TrendsChunk]
+
+func _Peer_ListHeld_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListHeldRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).ListHeld(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_ListHeld_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).ListHeld(ctx, req.(*ListHeldRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Peer_ListLacking_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListLackingRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).ListLacking(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_ListLacking_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).ListLacking(ctx, req.(*ListLackingRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
 
 func _Peer_Describe_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DescribeRequest)
@@ -650,6 +722,14 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CancelJoin",
 			Handler:    _Peer_CancelJoin_Handler,
+		},
+		{
+			MethodName: "ListHeld",
+			Handler:    _Peer_ListHeld_Handler,
+		},
+		{
+			MethodName: "ListLacking",
+			Handler:    _Peer_ListLacking_Handler,
 		},
 		{
 			MethodName: "Describe",

@@ -32,6 +32,7 @@ type StoredFiles struct {
 	Name          string                 `protobuf:"bytes,6,opt,name=name,proto3" json:"name,omitempty"`       // of the job
 	Phase         string                 `protobuf:"bytes,7,opt,name=phase,proto3" json:"phase,omitempty"`     // of the job, or "forgotten"
 	Owner         string                 `protobuf:"bytes,8,opt,name=owner,proto3" json:"owner,omitempty"`
+	Spare         bool                   `protobuf:"varint,9,opt,name=spare,proto3" json:"spare,omitempty"` // the store or another node has these files, or newer ones
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -120,6 +121,13 @@ func (x *StoredFiles) GetOwner() string {
 		return x.Owner
 	}
 	return ""
+}
+
+func (x *StoredFiles) GetSpare() bool {
+	if x != nil {
+		return x.Spare
+	}
+	return false
 }
 
 // DiskShare is what a tenant holds of one node's disk.
@@ -759,7 +767,7 @@ var File_sluice_v1_storage_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_storage_proto_rawDesc = "" +
 	"\n" +
-	"\x17sluice/v1/storage.proto\x12\tsluice.v1\"\xbb\x01\n" +
+	"\x17sluice/v1/storage.proto\x12\tsluice.v1\"\xd1\x01\n" +
 	"\vStoredFiles\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -768,7 +776,8 @@ const file_sluice_v1_storage_proto_rawDesc = "" +
 	"\aremoval\x18\x05 \x01(\tR\aremoval\x12\x12\n" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12\x14\n" +
 	"\x05phase\x18\a \x01(\tR\x05phase\x12\x14\n" +
-	"\x05owner\x18\b \x01(\tR\x05owner\"\xe9\x01\n" +
+	"\x05owner\x18\b \x01(\tR\x05owner\x12\x14\n" +
+	"\x05spare\x18\t \x01(\bR\x05spare\"\xe9\x01\n" +
 	"\tDiskShare\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
