@@ -73,6 +73,7 @@ func (c Config) backupFlags() settings.Flags[record.BackupPlan, keptBackups] {
 			k.Access = place.Access{}
 			return k
 		},
+		Bucket: func(k *keptBackups) (string, *place.Access) { return k.To, &k.Access },
 		Open: func(k keptBackups) (record.BackupPlan, error) {
 			if k.To == "" {
 				return record.BackupPlan{}, nil
@@ -89,6 +90,7 @@ func (c Config) storeFlags() settings.Flags[datastore.Location, datastore.Locati
 		Own:    c.Store,
 		Kept:   keptIf(c, SettingStore, c.Store.Address != "", c.Store),
 		Shared: func(l datastore.Location) any { return l.Address },
+		Bucket: func(l *datastore.Location) (string, *place.Access) { return l.Address, &l.Access },
 		Open:   datastore.Location.Open,
 	}
 }

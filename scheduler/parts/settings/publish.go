@@ -116,6 +116,9 @@ func (s *Service) publishOne(ctx context.Context, one *setting) error {
 	if !wins || (err == nil && s.digest(value) == one.own.All) {
 		return nil
 	}
+	if err := s.rotateKey(ctx, one, value); err != nil { // It comes first, as it needs the old value after a failure too.
+		return err
+	}
 	if change.Sealed, err = s.keys.Seal().Seal(sealContext(one.name), one.value); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/store/backup/place"
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 )
 
@@ -43,7 +44,8 @@ type setting struct {
 	// edited is set until the cluster has the flags that changed since the last start.
 	edited atomic.Bool
 	// check reports why this server cannot use the cluster's value.
-	check func() error
+	check    func() error
+	bucketIn func(value []byte) (bucketValue, bool)
 }
 
 // digests identify a server's flags without revealing them. Both are empty if it has none.
@@ -69,11 +71,13 @@ type Flags[T, K any] struct {
 	// Shared drops what may differ between servers, such as their own credentials.
 	Shared func(K) any
 	Open   func(K) (T, error)
+	// Bucket returns the address and the key within a value. It is nil for a setting that has none.
+	Bucket func(*K) (string, *place.Access)
 }
 
 // Add registers a setting. Its value is the cluster's, or else the server's own.
 func Add[T, K any](s *Service, f Flags[T, K]) (part.Setting[T], error) {
-	one := &setting{name: f.Name}
+	one := &setting{name: f.Name, bucketIn: f.bucketIn}
 	if f.Kept != nil {
 		value, err := json.Marshal(f.Kept)
 		shared, sharedErr := json.Marshal(f.Shared(*f.Kept))
