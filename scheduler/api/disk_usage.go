@@ -18,9 +18,16 @@ const maxUsageJobs = 1000
 func storedFilesOf(j *state.Job) (list []*sluicev1.StoredFiles) {
 	for _, f := range j.Stored {
 		list = append(list, &sluicev1.StoredFiles{Job: j.ID.String(), Tenant: string(j.Spec.Tenant), Node: string(f.Node), Bytes: f.Bytes,
-			Removal: cmp.Or(f.Removed, f.Thinned), Name: j.Spec.Name, Phase: string(j.Phase), Owner: j.Actor})
+			Removal: cmp.Or(f.Removed, f.Thinned), Name: j.Spec.Name, Phase: string(j.Phase), Owner: j.Actor, Spare: isSpare(j, f.Node)})
 	}
 	return list
+}
+
+// isSpare reports whether a job would lose nothing with a node.
+func isSpare(j *state.Job, node workload.NodeID) bool {
+	_, stored := j.CurrentCopy(workload.CopyFolder)
+	holders := j.FileHolders()
+	return stored || (len(holders) > 0 && !slices.Contains(holders, node))
 }
 
 // diskWarning names the first node of a running job on which its tenant is near the limit.

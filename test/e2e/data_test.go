@@ -36,6 +36,12 @@ func TestDataSetsBelongToTheirTenant(t *testing.T) {
 		}
 	}
 
+	poll(t, 2*time.Minute, "a drain names the results on the node", func() (bool, string) {
+		said := me.run("", "node", "drain", "n1").err
+		return strings.Contains(said, "only n1 has the results of 2 jobs"), said
+	})
+	me.must("", "node", "resume", "n1")
+
 	bob := me
 	bob.env = slices.Concat(me.env, []string{"XDG_CONFIG_HOME=" + h.path("bob"), "SLUICE_ADDR=", "SLUICE_CACERT=", "SLUICE_TOKEN=", "SLUICE_TOKEN_FILE="})
 	bob.must("", strings.Fields(me.must("", "token", "person", "bob", "--role", "submitter", "--tenant", "blue", "--bind", "--invite"))[1:]...)

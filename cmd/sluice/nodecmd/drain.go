@@ -84,6 +84,7 @@ func drainNodes(ctx context.Context, a *command.App, req *sluicev1.DrainNodesReq
 	if req.WithinMs != nil {
 		gpucmd.WarnOfStoppedJobs(ctx, a, c, place.NewFleet(c), func(g *sluicev1.Gpu) bool { return slices.Contains(req.Nodes, g.GetNode()) })
 	}
+	warnOfResults(ctx, a, c, req.Nodes, "a drain leaves them there")
 	if !confirmed && a.OutTTY && a.ErrTTY && (req.WithinMs != nil || req.Update || req.Reboot) {
 		if err := a.Confirm(ctx, "Drain "+slurm.Compress(req.Nodes)+"?"); err != nil {
 			return err

@@ -31,6 +31,9 @@ func nodeRemoveCommand(a *command.App) *cobra.Command {
 			if revoke {
 				question = fmt.Sprintf("Shut node %s out?", args[0])
 			}
+			if c, err := a.Connect(); err == nil { // ConfirmAndConnect reports a failure.
+				warnOfResults(cmd.Context(), a, c, args, "they go with the node")
+			}
 			c, err := a.ConfirmAndConnect(cmd.Context(), yes, question)
 			if err != nil {
 				return err
