@@ -167,6 +167,10 @@ deps:
 faults: deps
 	@$(PRIVATE) test/tools/faults
 
+## maintenance: replace, move, restore and rescue servers over slow links, and count the lost files (SERIES=20)
+maintenance:
+	@$(PRIVATE) $(GO) test ./scheduler -run 'TestMaintenanceLosesNothing$$' -v -count=1 -timeout 0 -parallel 4 -series $(or $(SERIES),20)
+
 ## simulate: let seeds draw whole clusters, and judge them (FOR=10m; SEED=1 is the first)
 simulate:
 	@$(PRIVATE) $(GO) test ./test/faultsim -run 'TestSeeds$$' -v -count=1 -timeout 0 -for $(or $(FOR),10m) -seed $(or $(SEED),1)

@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-project/sluice/proto/transfer"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/filetree"
 	"github.com/sluice-project/sluice/workload/pieces"
@@ -89,7 +90,12 @@ func TestADataSetOnThreeServers(t *testing.T) {
 	}
 
 	tree = newest(s3)
-	check(s3.data.Sweep(t.Context(), false))
+	for _, s := range []*Server{s2, s3} {
+		wait.Until(t, s.conf.ID+" lacks nothing", func() bool {
+			lacking, err := s.copier.Lists().ListLacking(t.Context(), nil)
+			return err == nil && len(lacking.GetNames()) == 0
+		})
+	}
 	g.stop["s1"]()
 	g.elect(s2, s3)
 	stored := func() []string {
@@ -109,7 +115,5 @@ func TestADataSetOnThreeServers(t *testing.T) {
 		return err
 	}))
 	check(s2.data.Sweep(t.Context(), false))
-	if left := stored(); len(left) > 0 {
-		t.Errorf("got %v after the deletion, want no piece", left)
-	}
+	check(nil, s2.data.Read(t.Context(), tree, func(io.Reader) error { return nil })) // A backup may list it.
 }

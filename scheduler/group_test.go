@@ -21,9 +21,11 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/auth/login"
+	"github.com/sluice-project/sluice/scheduler/parts/copier"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/scheduler/store/inventory"
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
@@ -35,7 +37,8 @@ const stallLimit = 30 * time.Second
 // testGroup runs servers of one cluster in this process. Its leader changes only by a handover: when the test calls
 // elect, or stops the leader. A test of elections uses newElectingGroup.
 type testGroup struct {
-	doctor Doctor
+	copyThrough func(copier.Cluster) copier.Cluster
+	doctor      Doctor
 
 	storeTimeout time.Duration // It is for tests in which etcd must time out.
 	electing     bool
@@ -127,6 +130,7 @@ func (g *testGroup) start(id string, join ...string) *Server {
 				g.t.Errorf("server %s: %v", id, err)
 			}
 		}}
+	conf.copyThrough = g.copyThrough
 	timeout := 3 * time.Second
 	if !g.electing {
 		timeout = stallLimit
@@ -160,6 +164,9 @@ func (g *testGroup) start(id string, join ...string) *Server {
 			g.t.Errorf("closing server %s: %v", id, err)
 		}
 		delete(g.stop, id)
+		if unknown, _ := inventory.List(conf.Dir, func(k inventory.Kind) bool { return k == inventory.Other }); len(unknown) > 0 {
+			g.t.Errorf("server %s: got %q in its data directory, want only what package inventory lists", id, unknown)
+		}
 	}
 	return s
 }

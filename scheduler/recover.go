@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -21,6 +20,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/codestore"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
 	"github.com/sluice-project/sluice/scheduler/store/backup"
+	"github.com/sluice-project/sluice/scheduler/store/inventory"
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/atomicfile"
@@ -98,53 +98,8 @@ func (d Disk) Recover(ctx context.Context, force bool) (self raftlog.Server, r R
 		return self, r, err
 	}
 	r.Kept, err = installStagedLog(d.Dir)
+	r.Lacks = directoryLacks(ctx, d.Dir, f)
 	return self, r, errors.Join(err, giveToOwner(d.Dir))
-}
-
-// SetAside empties the data directory of a server that is out of its cluster, so that it can join
-// anew. All that it held stays below it. A server that may still be a member is refused.
-func SetAside(dir string) error {
-	switch log := cluster.Dir(dir); {
-	case !raftlog.HasState(log):
-		return nil
-	case !raftlog.Dismissed(log):
-		return workload.Errorf(workload.Conflict, "this machine is a server already: %s contains a Raft log", dir).
-			Hint("start the server: if it was removed, it detects that and can join again; if it cannot start, remove it and move that directory away; for another address: sluice cluster move")
-	}
-	return moveAside(dir)
-}
-
-// SetJoinAside is SetAside for a stopped server whose join was cancelled. Its keys stay, as its token is spent.
-func SetJoinAside(dir string) error {
-	if _, err := os.Stat(cluster.Dir(dir)); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return moveAside(dir, "ca", "identity")
-}
-
-func moveAside(dir string, except ...string) error {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return err
-	}
-	kept := keptIn(dir)
-	if err := os.Mkdir(kept, 0o700); err != nil {
-		return err
-	}
-	for _, e := range entries {
-		if name := e.Name(); name != "raft" && name != "lost+found" && !slices.Contains(except, name) && !strings.HasPrefix(name, keptPrefix) {
-			if err := os.Rename(filepath.Join(dir, name), filepath.Join(kept, name)); err != nil {
-				return err
-			}
-		}
-	}
-	return os.Rename(cluster.Dir(dir), cluster.Dir(kept)) // last: until then the server stays out
-}
-
-const keptPrefix = "before-"
-
-func keptIn(dir string) string {
-	return filepath.Join(dir, keptPrefix+time.Now().UTC().Format("20060102T150405.000Z"))
 }
 
 // listenWait is how long a server may take to accept a connection.
@@ -185,23 +140,21 @@ func installStagedLog(dir string) (kept string, err error) {
 	if err := os.MkdirAll(former, 0o700); err != nil {
 		return "", err
 	}
-	move := func(from, to, name string) error {
-		if err := os.Rename(filepath.Join(from, name), filepath.Join(to, name)); !errors.Is(err, fs.ErrNotExist) {
-			return errors.Join(err, atomicfile.SyncDir(to), atomicfile.SyncDir(from))
-		}
-		return nil
-	}
-	if err := move(dir, former, "books"); err != nil { // they follow from the history
+	names, err := inventory.List(staged, func(inventory.Kind) bool { return true })
+	if err != nil {
 		return "", err
 	}
-	for _, name := range []string{AdminToken, "history", "raft"} {
-		if !exists(staged, name) {
-			continue
-		}
-		if err := move(dir, former, name); err != nil {
+	underWay := len(names) > 0 || exists(former, inventory.RaftDir)
+	if underWay && !exists(former, inventory.BooksDir) { // They follow from the history, even if no trends were staged.
+		if err := moveEntry(dir, former, inventory.BooksDir); err != nil {
 			return "", err
 		}
-		if err := move(staged, dir, name); err != nil {
+	}
+	for _, name := range names {
+		if err := moveEntry(dir, former, name); err != nil {
+			return "", err
+		}
+		if err := moveEntry(staged, dir, name); err != nil {
 			return "", err
 		}
 	}

@@ -249,12 +249,12 @@ func TestARemovedServerStaysOut(t *testing.T) {
 	if members := s1.cluster.Servers(); len(members) != 1 || len(s1.cluster.Others()) > 0 {
 		t.Errorf("the group is %v, and s1 looks for %v", members, s1.cluster.Others())
 	}
-	if err := SetAside(s3.conf.Dir); err != nil {
+	if err := SetAside(s3.conf.Dir, true); err != nil {
 		t.Fatal(err)
 	}
 	s3 = g.start("s3", s1.GRPCAddr())
 	wait.Until(g.t, "s3 joins anew", s3.announced)
-	if err := SetAside(s1.conf.Dir); workload.KindOf(err) != workload.Conflict {
+	if err := SetAside(s1.conf.Dir, true); workload.KindOf(err) != workload.Conflict {
 		t.Errorf("the directory of a member: %v", err)
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/store/backup"
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
 	"github.com/sluice-project/sluice/scheduler/store/history"
+	"github.com/sluice-project/sluice/scheduler/store/inventory"
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/atomicfile"
@@ -38,6 +39,8 @@ type Restore struct {
 	Etcd etcd.Options
 	// EtcdLater leaves etcd alone: the server fills an empty one as soon as it reaches it.
 	EtcdLater bool
+	// InPlace takes the directory of a stopped server. Its log is set aside, and its keys, data sets, code and trends stay.
+	InPlace bool
 }
 
 // Restored is what a restore made.
@@ -47,63 +50,80 @@ type Restored struct {
 	Documents   int              // policy documents that were written; 0 where etcd had some, or was left alone
 	History     bool             // the backup had the history: accounts and changes from before are there
 	Revoked     []string         // what was revoked after the backup and stays so, as node/NAME and token/NAME
-	LackCode    []workload.JobID // open jobs whose snapshot of code the backup lacks
+	Lacks       []string         // what neither the backup nor the directory has, in words
 	Kept        string           // directory that holds the former log; empty: there was none
 	TokenEnd    workload.Instant // when the token in AdminToken expires; 0: never
 }
 
 // AdminToken is the file of a data directory that holds a token of role admin.
-const AdminToken = "admin-token"
+const AdminToken = inventory.AdminToken
 
 // Restore makes the data directory; the next start of the server begins a new
-// cluster of one. When it fails, what it made is removed. Errors: Conflict for a
+// cluster of one. When it fails, it can be repeated. Errors: Conflict for a
 // directory that is in use, Unavailable for an etcd that does not answer.
 func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err error) {
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
 		return r, workload.Errorf(workload.Invalid, "data directory: %w", err)
 	}
-	entries, err := os.ReadDir(o.Dir)
-	if err != nil {
+	if err := o.checkDirectory(); err != nil {
 		return r, err
-	}
-	for _, e := range entries {
-		if !slices.Contains([]string{"ca", "identity", AdminToken, "lost+found", stagingDir}, e.Name()) {
-			return r, workload.Errorf(workload.Conflict, "%s contains %s: a backup can only be restored into an empty directory", o.Dir, e.Name()).
-				Hint("choose another directory; only ca, a copy of the cluster's certificate authority, may be there already")
-		}
 	}
 	former, err := o.checkAuthority(f)
 	if err != nil {
 		return r, err
 	}
 	var others []string
-	inPlace := false
+	atOldAddress := false
 	for _, s := range f.State.Servers { // they are counted alone: order does not matter
 		if s.Raft == o.Raft {
-			inPlace = true
+			atOldAddress = true
 		} else {
 			others = append(others, s.Raft)
 		}
 	}
-	if up := listening(ctx, others); inPlace && len(up) > len(f.State.Servers)/2 {
+	if up := listening(ctx, others); atOldAddress && len(up) > len(f.State.Servers)/2 {
 		return r, workload.Errorf(workload.Conflict, "servers of the old cluster are still running at %s, and would shut down on contact with the restored server", strings.Join(up, ", ")).
 			Hint("stop them first; or let this server join them again: docs/admin/backup-and-recovery.md#a-server-comes-back")
 	}
 	noted := state.DeedNoted{What: "restored", Why: fmt.Sprintf("%s; the backup's SHA-256 is %s", lastKept(f.Index, f), f.SHA256)}
-	code := codestore.Stopped(o.Dir)
-	lackCode, err := code.Restore(f)
-	if err == nil {
-		r, err = o.stage(ctx, f, noted)
+	if err := codestore.Stopped(o.Dir).Restore(f); err != nil {
+		return r, err
 	}
+	kept, err := moveAside(o.Dir, boundToLog)
 	if err != nil {
-		return r, errors.Join(err, code.Clear(), os.RemoveAll(filepath.Join(o.Dir, "etcd")))
+		return r, err
 	}
-	r.LackCode = lackCode
-	_, err = installStagedLog(o.Dir)
+	if r, err = o.stage(ctx, f, noted); err != nil {
+		if kept != "" {
+			return r, fmt.Errorf("the former log is now in %s, but the restore has failed: %w", kept, err)
+		}
+		return r, errors.Join(err, os.RemoveAll(policy.SlotIn(o.Dir).Dir))
+	}
+	replaced, err := installStagedLog(o.Dir)
+	if err == nil && kept != "" && replaced != "" { // It has only a spent token, and a second copy of the trends.
+		err = os.RemoveAll(replaced)
+	}
+	r.Kept, r.Lacks = kept, directoryLacks(ctx, o.Dir, f)
 	if err == nil && former != "" {
 		err = os.WriteFile(filepath.Join(o.Dir, formerIDFile), []byte(former), 0o600)
 	}
 	return r, errors.Join(err, giveToOwner(o.Dir))
+}
+
+// checkDirectory accepts keys, data sets and code in any case, as people bring them from other disks.
+func (o Restore) checkDirectory() error {
+	if raftlog.InUse(cluster.Dir(o.Dir)) {
+		return workload.Errorf(workload.Conflict, "a server is still running on %s", o.Dir).Hint("stop it first: systemctl stop sluice-server")
+	}
+	if o.InPlace {
+		return nil
+	}
+	names, err := inventory.List(o.Dir, func(k inventory.Kind) bool { return boundToLog(k) || k == inventory.Other })
+	if err != nil || len(names) == 0 {
+		return err
+	}
+	return workload.Errorf(workload.Conflict, "%s contains %s: a backup can only be restored into an empty directory", o.Dir, names[0]).
+		Hint("--in-place replaces a stopped server's log, and keeps its data sets, code and trends; or choose another directory")
 }
 
 // lastKept tells the audit where the old cluster's log ends.
@@ -119,6 +139,9 @@ func (o Restore) stage(ctx context.Context, f *backup.File, note state.DeedNoted
 		return r, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	if err := stageTrends(ctx, o.Dir); err != nil {
+		return r, err
+	}
 	admitted, err := authority.LoadAdmitted(o.caDir())
 	if err != nil {
 		return r, err

@@ -23,6 +23,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/authority"
 	"github.com/sluice-project/sluice/scheduler/parts/cluster"
 	"github.com/sluice-project/sluice/scheduler/parts/codestore"
+	"github.com/sluice-project/sluice/scheduler/parts/copier"
 	"github.com/sluice-project/sluice/scheduler/parts/datastore"
 	"github.com/sluice-project/sluice/scheduler/parts/duties"
 	"github.com/sluice-project/sluice/scheduler/parts/grid"
@@ -39,6 +40,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/whatif"
 	"github.com/sluice-project/sluice/scheduler/store/books/postgres"
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/scheduler/store/inventory"
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -111,6 +113,8 @@ type Config struct {
 	reads int32 // a test makes a server that reads older commands only
 
 	minPeerTimeout time.Duration // A test's servers wait at least this long for one another.
+
+	copyThrough func(copier.Cluster) copier.Cluster // A test slows the links over which files are copied.
 }
 
 // Doctor examines a cluster through the services of one of its servers.
@@ -131,6 +135,7 @@ type Server struct {
 	cluster   *cluster.Service
 	settings  *settings.Service
 	record    *record.Service
+	copier    *copier.Copier
 	code      *codestore.Store
 	data      *datastore.Store
 	policy    *policy.Service
@@ -141,6 +146,7 @@ type Server struct {
 	whatIf    *whatif.Service
 	draws     *metering.Recorder
 	trends    trends.Store
+	recorder  *trends.Recorder
 	grid      *grid.Service
 	metrics   *metrics.Metrics
 	operator  api.Operator
@@ -206,9 +212,15 @@ func (s *Server) make() error {
 	observe := func(stage string, took time.Duration) { s.metrics.ObserveDecision(stage, took) }
 	count := func(before uint64, events []state.WorkloadEvent) { s.metrics.CountWorkloads(before, events) }
 
-	s.code = codestore.New(s.env, s.cluster)
+	var links copier.Cluster = s.cluster
+	if conf.copyThrough != nil {
+		links = conf.copyThrough(links)
+	}
+	s.copier = copier.New(s.env, links)
+	s.code = codestore.New(s.env, s.cluster, s.copier)
 	copies.Code = s.code.ForBackup
-	s.data = datastore.New(s.env, s.cluster, shared.store)
+	s.data = datastore.New(s.env, s.cluster, s.copier, shared.store)
+	s.data.NewestBackup = s.newestBackup
 	s.record = record.New(s.env, copies, s.cluster, s.machine, s.keys)
 	s.policy = policy.New(s.env, s.cluster, s.store)
 	s.prices = prices.New(s.env, s.cluster, s.machine, s.keys, conf.Replay)
@@ -221,16 +233,20 @@ func (s *Server) make() error {
 	s.grid.ReportFrom(s.record.Power().Drawn)
 	s.prices.AddFaultSource(s.grid.Faults)
 	s.operator = api.NewOperator(s.core(), conf.Log)
-	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Services: s.sessions, Sessions: s.sessions.Connected, Host: s.host, Panics: s.env.Panics})
+	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Services: s.sessions, Sessions: s.sessions.Connected,
+		Host: s.host, Holdings: s.copier.Holdings, Panics: s.env.Panics})
 	s.alarms = alarms.New(s.env, s.cluster, s.operator.Incidents, shared.notifications)
-	s.admin = admin.New(s.env, s.cluster, s.record, s.authority, s.policy)
+	s.recorder = &trends.Recorder{Fleet: s.core(), Summary: s.draws.Summary, Incidents: s.operator.Incidents, Group: s.cluster, Logger: s.env.Logger}
+	s.copier.Add(inventory.Trends, s.recorder)
+	s.admin = admin.New(s.env, s.cluster, s.record, s.authority, s.policy, s.copier)
 	if err := s.listen(); err != nil {
 		return err
 	}
 	checks := s.env.Panics.Restarting("doctor", s.alarms.RunChecks(s.checkRegularly))
 	s.cluster.Attach(cluster.Parts{
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions, Store: s.policy,
-		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings, s.env.Panics, s.data},
+		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings, s.env.Panics, s.data,
+			s.copier},
 		Duties: []part.Loop{s.policy.Lead, s.rounds.Lead, s.sessions.Lead, s.runDuties, s.alarms.Lead, checks, s.settings.After(s.record.Lead), s.grid.Lead,
 			s.env.Panics.Restarting("store", s.settings.After(s.data.Lead))},
 	})
@@ -348,10 +364,9 @@ func (s *Server) Run(ctx context.Context) error {
 	draws := s.env.Panics.Restarting("power chart", part.Pass(s.draws.Record).Repeat)
 	sampler := trends.Sampler{Store: &s.trends, Source: s.core(), Services: s.sessions}
 	sampling := s.env.Panics.Restarting("trends", part.Pass(sampler.Sample).Repeat)
-	recorder := trends.Recorder{Fleet: s.core(), Summary: s.draws.Summary, Incidents: s.operator.Incidents, Group: s.cluster, Logger: s.env.Logger}
-	recording := s.env.Panics.Restarting("trends of places", recorder.Run)
+	recording := s.env.Panics.Restarting("trends of places", part.Pass(s.recorder.Record).Repeat)
 	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.settings.Run, s.record.Run, s.code.Run, s.policy.Run, s.policy.KeepMember, s.policy.ProbeWrites,
-		s.authority.Run, s.alarms.Run, draws, sampling, recording, s.inheritStore, s.env.Panics.Restarting("store's folder", s.data.Run))
+		s.copier.Run, s.authority.Run, s.alarms.Run, draws, sampling, recording, s.inheritStore, s.env.Panics.Restarting("store's folder", s.data.Run))
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}
@@ -372,6 +387,14 @@ func (s *Server) Close() error {
 func (s *Server) core() api.Core {
 	return api.Core{Log: s.cluster, Members: s.cluster, Records: s.record, Policies: s.policy, Prices: s.prices, Rounds: s.rounds, Sessions: s.sessions, Keys: s.authority,
 		WhatIf: s.whatIf, Draws: s.draws, Trends: &s.trends, Services: s.sessions, Panics: s.env.Panics, Code: s.code, Data: s.data, UnreadableFiles: s.cluster.UnreadableFiles}
+}
+
+// newestBackup returns the log index of the newest backup that a reachable server has taken.
+func (s *Server) newestBackup(ctx context.Context) (index uint64) {
+	for _, m := range s.cluster.Members(ctx).GetMembers() {
+		index = max(index, m.GetBackups().GetIndex())
+	}
+	return index
 }
 
 // host is what this server tells of itself and its machine, as series and for its health.

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/alarms"
 	"github.com/sluice-project/sluice/scheduler/parts/authority"
 	"github.com/sluice-project/sluice/scheduler/parts/cluster"
+	"github.com/sluice-project/sluice/scheduler/parts/copier"
 	"github.com/sluice-project/sluice/scheduler/parts/listeners"
 	"github.com/sluice-project/sluice/scheduler/parts/policy"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
@@ -36,6 +37,7 @@ type (
 		cluster.Peer
 		record.History
 		trends.Copies
+		copier.Lists
 		authority.Holder
 		alarms.Relay
 		policy.EtcdPeer
@@ -66,7 +68,8 @@ func (s *Server) listen() error {
 	sluicev1.RegisterDataServer(services, s.data.Service())
 	sluicev1.RegisterAgentServiceServer(services, agentService{Agents: s.sessions.Agents(), Enroller: s.authority.Enroller(), Successor: s.cluster.Successor()})
 	sluicev1.RegisterPeerServer(services, peerService{Peer: s.cluster.Peer(), History: s.record.History(), Holder: s.authority.Holder(),
-		EtcdPeer: s.policy.EtcdPeer(), Relay: s.alarms.Relay(), Examiner: s.admin.Examiner(s.examine), Joins: s.admin.Joins(), Copies: trends.Copies{Fleet: s.core()}})
+		EtcdPeer: s.policy.EtcdPeer(), Relay: s.alarms.Relay(), Examiner: s.admin.Examiner(s.examine), Joins: s.admin.Joins(),
+		Lists: s.copier.Lists(), Copies: trends.Copies{Fleet: s.core()}})
 	reflection.Register(services)
 
 	path, err := rest.CleanPath(conf.Path)

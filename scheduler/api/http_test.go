@@ -74,7 +74,10 @@ func serveAt(t *testing.T, path string) *site {
 		return part.Host{Free: 4 << 30, Size: 9 << 30, StoreCounted: true, StoreBytes: 7, StoreRoom: 8, EtcdBytes: 5, EtcdQuota: 6,
 			Commands: state.SchemaVersion, Certificates: map[string]time.Time{"server": time.Now().Add(time.Hour)}, Backup: time.Now()}
 	}
-	m := newMetrics(f.core(), metrics.Config{Sessions: func() int { return 2 }, Host: host})
+	holdings := func() []*sluicev1.Holding {
+		return []*sluicev1.Holding{{Kind: "data", Bytes: 9, Lacking: 1, LackingBytes: 7}}
+	}
+	m := newMetrics(f.core(), metrics.Config{Sessions: func() int { return 2 }, Host: host, Holdings: holdings})
 	m.ObserveDecision("optimal", 3*time.Millisecond)
 	s.options = restOptions(f, op, store)
 	s.options.Dist, s.options.Path = dist, path

@@ -31,6 +31,8 @@ type week struct {
 
 	supervised *server // This server is started again whenever it has ended. It may be nil.
 
+	files weekFiles
+
 	// The cluster has acknowledged these.
 	jobs, tenants []string
 	written       int // It counts the attempts, so that each has a name of its own.
@@ -82,6 +84,7 @@ func newWeek(t *testing.T) *week {
 		w.enrol(node)
 	}
 	w.awaitHealth()
+	w.storeFiles()
 	w.steady = w.submit(fmt.Sprintf(longJob, 1, 1))
 	w.admin().must("", "site", "curtail", "hall", "--to", "15kW", "--reason", "the grid calls")
 	w.settle()
@@ -117,11 +120,16 @@ func (w *week) joinOthers() {
 		}
 		w.powerOff(s.process)
 		w.wipe(s.dir)
-		token := w.admin(w.members...).must("", "token", "server", s.id)
-		w.boot(s, []string{"SLUICE_JOIN_TOKEN=" + token}, "--join", w.members[0].grpc)
-		w.members = append(w.members, s)
-		w.await(s.id+" joins", s.id+",(follower|leader),true", "cluster", "members", "-o", "csv")
+		w.join(s)
 	}
+}
+
+func (w *week) join(s *server) {
+	w.h.t.Helper()
+	token := w.admin(w.members...).must("", "token", "server", s.id)
+	w.boot(s, []string{"SLUICE_JOIN_TOKEN=" + token}, "--join", w.members[0].grpc)
+	w.members = append(w.members, s)
+	w.await(s.id+" joins", s.id+",(follower|leader),true", "cluster", "members", "-o", "csv")
 }
 
 func (w *week) enrol(node string) {

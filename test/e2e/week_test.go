@@ -59,6 +59,7 @@ func TestBadWeek(t *testing.T) {
 			}
 		})
 	}
+	w.readFiles()
 	for _, s := range w.members {
 		w.admin(s).must("", "ledger", "verify")
 		w.admin(s).must("", "audit", "verify")
@@ -259,15 +260,17 @@ func (w *week) nodeReinstalled() {
 	w.await("n2 mines again", "n2/0,.*mining", "gpu", "list", "-o", "csv")
 }
 
-// All servers are gone with their disks. What remains is the bucket, and the copy of the authority.
+// All servers are gone with their disks. What remains is the bucket, and the copy of the authority. One machine
+// turns up after the restore, and brings back what no backup has.
 func (w *week) restoreFromBucket() {
 	time.Sleep(2 * time.Second) // A backup that is under way may lack the last change.
 	before := w.bucket.uploads()
 	poll(w.h.t, time.Minute, "the next backup is in the bucket", func() (bool, string) { return w.bucket.uploads() > before, "no upload" })
 	for _, s := range w.servers {
 		w.powerOff(s.process)
-		w.wipe(s.dir)
 	}
+	w.wipe(w.servers[0].dir)
+	w.wipe(w.servers[1].dir)
 	w.shows(w.admin(), time.Now(), `fail +servers .*connection refused`)
 
 	s := w.servers[0]
@@ -278,8 +281,12 @@ func (w *week) restoreFromBucket() {
 	raft := strings.Replace(s.grpc, ":7070", ":7071", 1)
 	// The rescue has begun a second series of backups, so the admin must name a file.
 	listed := strings.Fields(w.admin().must("", "cluster", "snapshot", "list", weekBackups))
-	w.admin().must("", "cluster", "snapshot", "restore", listed[len(listed)-1], "--data-dir", s.dir, "--id", s.id, "--raft", raft)
+	out := w.admin().must("", "cluster", "snapshot", "restore", listed[len(listed)-1], "--data-dir", s.dir, "--id", s.id, "--raft", raft)
+	if want := "lacks the files of default's set texts"; !strings.Contains(out, want) {
+		w.h.t.Errorf("the restore: got\n%s\nwant %q", out, want)
+	}
 	w.beginAgain(s)
+	w.comesBack(w.servers[2])
 	w.joinOthers()
 }
 

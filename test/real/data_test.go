@@ -119,7 +119,12 @@ mkdir -p steps raw/rows calm; cp -r /srv/sluice steps; for n in $(seq 50); do se
 	c.laptop.await("member", "sluice data list", `(?s)ann [^\n]*newest +servers.*raw [^\n]*newest +bucket`)
 	pieces := func(set string) int { return countPieces(t, "/buckets/backups", set) }
 	stored := pieces("bob")
-	c.server.types("sluice data delete bob --yes")
+	c.server.types("sluice data delete bob --yes", "echo '{kind: Tenant, name: gone}' | sluice policy apply --yes -f -",
+		bucketTrust+" sluice data upload theirs /srv/sluice --tenant gone")
+	if pieces("theirs") == 0 {
+		t.Error("got no piece of the tenant's set, want some")
+	}
+	c.server.types("sluice tenant remove gone --yes --reason left")
 	c.server.types("sluice node drain n2 --reason later --yes")
 	submit("--env HALT=1")
 	awaitLog("waits at step 10")
@@ -133,10 +138,13 @@ mkdir -p steps raw/rows calm; cp -r /srv/sluice steps; for n in $(seq 50); do se
 	awaitLog("begins at step 11 on n2")
 	awaitJob("evaluate", "the folder of attempt 1 is in the store")
 
-	h.until("the deleted set has left the bucket", func() (bool, string) {
-		left := pieces("bob")
+	h.until("the removed tenant's set has left the bucket", func() (bool, string) {
+		left := pieces("theirs")
 		return left == 0, fmt.Sprint(left, " pieces")
 	})
+	if got := pieces("bob"); got != stored {
+		t.Errorf("got %d pieces of the deleted set, want all %d, as a backup may list it", got, stored)
+	}
 	if got := pieces("raw"); got != stored || stored == 0 {
 		t.Errorf("got %d pieces of a set with the same files, want %d and more than 0", got, stored)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -96,7 +97,7 @@ func clusterMembersCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "members",
 		Aliases: []string{"ls", "list"},
-		Short:   "List servers: state, vote, version, lag",
+		Short:   "List servers: state, vote, version, lag, and the files that each lacks",
 		Args:    command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			m, err := a.Members(cmd.Context())
@@ -137,8 +138,16 @@ func memberList(a *command.App) output.List[*sluicev1.Member] {
 			{Name: "raft", Header: "RAFT", Wide: true, Cell: member.GetRaftAddress},
 			{Name: "clock", Header: "CLOCK ms", Wide: true, Num: member.GetClockMs, Cell: ifReachable(func(m member) string { return fmt.Sprintf("%+d", m.GetClockMs()) })},
 			{Name: "disk", Header: "DISK FREE", CSV: "disk_free_bytes", Wide: true, Num: member.GetDiskFree, Cell: func(m member) string { return display.Bytes(m.GetDiskFree()) }},
+			{Name: "lacks", Header: "LACKS", Cell: describeLacks},
 		},
 	}
+}
+
+func describeLacks(m *sluicev1.Member) string {
+	if len(m.GetHoldings()) == 0 {
+		return display.Unknown
+	}
+	return cmp.Or(doctor.Lacks(m), "nothing")
 }
 
 func yesNo(value bool) string {
@@ -171,6 +180,9 @@ func clusterTransferCommand(a *command.App) *cobra.Command {
 	}
 }
 
+// removalTimeout covers the leader's wait for a copy.
+const removalTimeout = 30 * time.Second
+
 func clusterRemoveCommand(a *command.App) *cobra.Command {
 	var yes, force bool
 	cmd := &cobra.Command{
@@ -179,9 +191,12 @@ func clusterRemoveCommand(a *command.App) *cobra.Command {
 		Long: "Remove a server permanently, because it is lost or has lost its disk. A removed\n" +
 			"server ends, and can return only with an empty data directory. It also leaves\n" +
 			"the cluster's own etcd. To remove the leader, transfer leadership first. The\n" +
-			"command is refused unless a majority of the remaining servers is reachable.",
+			"command is refused unless a majority of the remaining servers is reachable.\n\n" +
+			"It is also refused while the server may have the last copy of a data set, a\n" +
+			"result, code or trends. It waits up to 15 s for a copy that is under way.",
 		Args: command.Arguments("SERVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			a.ExtendTimeout(cmd, removalTimeout)
 			c, err := a.ConfirmAndConnect(cmd.Context(), yes, fmt.Sprintf("Remove server %s from the group?", cli.Clean(args[0])))
 			if err != nil {
 				return err
@@ -197,7 +212,7 @@ func clusterRemoveCommand(a *command.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
-	cmd.Flags().BoolVar(&force, "force", false, "remove it even if too few other servers are reachable")
+	cmd.Flags().BoolVar(&force, "force", false, "remove it even if too few other servers are reachable, or it has the last copy of a file")
 	return cmd
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/workload"
-	"github.com/sluice-project/sluice/workload/display"
 )
 
 func clusterRecoverCommand(a *command.App) *cobra.Command {
@@ -29,9 +28,9 @@ func clusterRecoverCommand(a *command.App) *cobra.Command {
 		Use:   "recover",
 		Short: "Rebuild the cluster from the disk of this stopped server",
 		Long: "Rebuild the cluster from the disk of this stopped server, when most servers are\n" +
-			"gone permanently. Jobs, policy, books, tokens and history are kept. The former\n" +
-			"log stays below the data directory. The cluster's own etcd is recreated. The\n" +
-			"command starts nothing.\n\n" +
+			"gone permanently. Jobs, policy, books, tokens, history, data sets, code and trends\n" +
+			"are kept, and the command names what this disk lacks. The former log stays below\n" +
+			"the data directory. The cluster's own etcd is recreated. The command starts nothing.\n\n" +
 			"The cluster starts frozen, with this server alone. Running jobs are stopped and\n" +
 			"queued again. A former server that comes back ends when it meets this one.",
 		Args: command.Arguments(),
@@ -92,14 +91,14 @@ func finishRestore(a *command.App, restore scheduler.Restore, result scheduler.R
 		}
 	}
 	m := &sluicev1.SnapshotRestored{Directory: restore.Dir, Server: restore.ID, From: result.From, Index: result.Index, Documents: int64(result.Documents), History: result.History,
-		TokenFile: token, Revoked: result.Revoked, Kept: result.Kept, LastMs: int64(result.Last)}
+		TokenFile: token, Revoked: result.Revoked, Kept: result.Kept, LastMs: int64(result.Last), Lacks: result.Lacks}
 	return output.ShowOne(&a.Printer, m, (*sluicev1.SnapshotRestored).GetDirectory, func(m *sluicev1.SnapshotRestored) {
 		printSummary(m)
 		if !m.GetHistory() {
 			fmt.Fprintln(a.Out, "the history was not restored, so sluice ledger verify cannot check the books")
 		}
-		if n := len(result.LackCode); n > 0 {
-			fmt.Fprintf(a.Out, "the backup lacks the code of %s, such as job %s: their owners must run them again\n", display.Count(int64(n), "open job"), result.LackCode[0])
+		for _, lack := range m.GetLacks() {
+			fmt.Fprintf(a.Out, "this server lacks %s\n", cli.Clean(lack))
 		}
 		if len(m.GetRevoked()) > 0 {
 			fmt.Fprintf(a.Out, "revoked since, and still so: %s\n", cli.Clean(strings.Join(m.GetRevoked(), ", ")))

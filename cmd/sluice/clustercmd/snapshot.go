@@ -114,11 +114,14 @@ func inspectSnapshot(ctx context.Context, a *command.App, address string) error 
 	return withBackup(ctx, a, address, "", func(f *backup.File, file string) error { return showSnapshot(a, f, file) })
 }
 
-func showSnapshot(a *command.App, f *backup.File, file string) error {
+func showSnapshot(a *command.App, f *backup.File, file string) (err error) {
 	c := f.State.Census()
 	m := &sluicev1.SnapshotInfo{File: file, Size: f.Size, Sha256: f.SHA256, Cluster: f.Cluster, ClusterId: f.ClusterID, Server: f.Server, Version: f.Version, Index: f.Index, Term: f.Term,
 		WallMs: int64(f.Wall), Stale: f.Stale, HistoryIndex: f.History.Index, HistoryHash: f.History.Hash.String(), Nodes: int64(c.Nodes), Devices: int64(c.Devices),
 		Servers: int64(c.Servers), Documents: int64(c.Documents), Jobs: map[string]int64{}, HistorySize: f.HistorySize(), Commands: int32(f.State.Agreed())}
+	if m.Lacks, err = scheduler.BackupLacks(f); err != nil {
+		return err
+	}
 	for phase, n := range c.Jobs {
 		m.Jobs[string(phase)] = int64(n)
 	}
@@ -145,6 +148,9 @@ func showSnapshot(a *command.App, f *backup.File, file string) error {
 		l.Add("fleet", "%s, %s", display.Count(m.GetNodes(), "node"), display.Count(m.GetDevices(), "device"))
 		l.Add("jobs", "%s", describeJobCounts(m.GetJobs()))
 		l.Add("policy", "%s", display.Count(m.GetDocuments(), "document"))
+		for _, lack := range m.GetLacks() {
+			l.Add("lacks", "%s", lack)
+		}
 		l.Print()
 	})
 }

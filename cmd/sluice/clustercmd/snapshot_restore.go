@@ -32,13 +32,15 @@ type restoreRequest struct {
 func snapshotRestoreCommand(a *command.App) *cobra.Command {
 	var o restoreRequest
 	cmd := &cobra.Command{
-		Use:   "restore FILE --servers HOST,HOST... | --data-dir DIR",
+		Use:   "restore FILE --in-place | --servers HOST,HOST... | --data-dir DIR",
 		Short: "Restore a backup as the first server of a new cluster",
 		Long: "Restore a backup as a lone server. No server needs to run. The next start begins\n" +
 			"a new cluster of one, and other servers then join with empty directories. The\n" +
 			"old servers must never run again.\n\n" +
 			"If FILE is a folder or bucket, the command restores this cluster's newest backup\n" +
 			"there.\n" + placeHelp + "\n\n" +
+			"--in-place replaces the log of this machine's stopped server, or of --data-dir. Its\n" +
+			"data sets, code and trends stay, and the former log is kept below the directory.\n\n" +
 			"--servers sets up a blank machine as the first server of that list, and copies\n" +
 			"the certificate authority from --ca-dir. See docs/admin/backup-and-recovery.md#all-servers-are-gone.\n\n" +
 			"--data-dir only makes that directory. Put the old cluster's ca directory into it\n" +
@@ -53,13 +55,17 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 		Args: command.Arguments("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.Etcd.Password = a.Env("SLUICE_ETCD_PASSWORD")
+			if in, installed := installedServer(o.machine, o.Dir); o.InPlace && installed {
+				o.Dir = in.Dir
+			}
 			switch {
 			case o.servers != "":
 				return o.onBlankMachine(cmd, a, args[0])
 			case o.newAuthority:
 				return cli.Usagef("--new-authority needs --servers").Hint("after a restore with --data-dir, the server's --bootstrap creates a certificate authority")
 			case o.Dir == "":
-				return cli.Usagef("%s: --data-dir is missing", cmd.CommandPath()).Hint("on a blank machine, give --servers instead: docs/admin/backup-and-recovery.md#all-servers-are-gone")
+				return cli.Usagef("%s: --data-dir is missing", cmd.CommandPath()).
+					Hint("on an installed server, give --in-place; on a blank machine, --servers: docs/admin/backup-and-recovery.md#all-servers-are-gone")
 			}
 			return o.intoDirectory(cmd, a, args[0])
 		},
@@ -67,8 +73,9 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&o.servers, "servers", "", "set up this blank machine as the first of these servers")
 	f.BoolVar(&o.newAuthority, "new-authority", false, "with --servers: create a new certificate authority, if the ca directory is lost; all secrets are lost, and every node must enrol again")
+	f.BoolVar(&o.InPlace, "in-place", false, "replace the log of a stopped server, and keep its data sets, code and trends")
 	f.StringVar(&o.ID, "id", "s1", "name of the server")
-	f.StringVar(&o.Dir, "data-dir", "", "data directory to create; it may contain only ca")
+	f.StringVar(&o.Dir, "data-dir", "", "data directory to create; it may contain ca and store")
 	f.StringVar(&o.CADir, "ca-dir", "", "directory of the cluster's certificate authority; default: <data-dir>/ca")
 	f.StringVar(&o.Raft, "raft", "127.0.0.1:7071", "address for Raft traffic from the other servers")
 	f.StringSliceVar(&o.Etcd.Endpoints, "etcd-endpoints", nil, "etcd that the server will use; default: the embedded one")
@@ -100,6 +107,10 @@ func (o restoreRequest) intoDirectory(cmd *cobra.Command, a *command.App, addres
 	if err != nil {
 		return err
 	}
+	if o.InPlace && id == "" {
+		return workload.Errorf(workload.NotFound, "%s is no server's data directory, or has lost its certificate authority", o.Dir).
+			Hint("check --data-dir and --ca-dir, or put your copy of the ca directory there")
+	}
 	return withBackup(cmd.Context(), a, address, id, func(f *backup.File, address string) error {
 		r, err := o.Restore.Restore(cmd.Context(), f)
 		if err != nil {
@@ -110,7 +121,7 @@ func (o restoreRequest) intoDirectory(cmd *cobra.Command, a *command.App, addres
 }
 
 func (o restoreRequest) onBlankMachine(cmd *cobra.Command, a *command.App, address string) error {
-	for _, name := range []string{"id", "raft", "data-dir"} {
+	for _, name := range []string{"id", "raft", "data-dir", "in-place"} {
 		if cmd.Flags().Changed(name) {
 			return cli.Usagef("--%s cannot be combined with --servers", name).Hint("the first entry of --servers sets the name and address; to change the directory, set SLUICE_DATA_DIR in %s", setup.ServerSettings)
 		}
@@ -168,5 +179,8 @@ func (o restoreRequest) summary(a *command.App, f *backup.File, address string) 
 		}
 		fmt.Fprintf(a.Out, "restored entry %d into %s, as entry %d of a new cluster; %s\n", m.GetFrom(), m.GetDirectory(), m.GetIndex(), policy)
 		fmt.Fprintf(a.Out, "the backup is %s, taken %s\n", cli.Clean(address), a.Time(int64(f.Wall)))
+		if m.GetKept() != "" {
+			fmt.Fprintf(a.Out, "the former log is in %s\n", m.GetKept())
+		}
 	}
 }

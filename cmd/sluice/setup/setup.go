@@ -192,7 +192,9 @@ func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token ide
 			return "", err
 		}
 	}
-	if err := scheduler.SetAside(data); err != nil {
+	former, err := identity.LoadCA(caDir)
+	returns := err != nil || issuedBy(token, former.Trust) // A join that was cut short may have moved the authority already.
+	if err := scheduler.SetAside(data, returns); err != nil {
 		return "", err
 	}
 	if err := os.MkdirAll(filepath.Dir(data), 0o755); err != nil { // Units of other accounts must traverse it.

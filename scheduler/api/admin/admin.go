@@ -4,6 +4,7 @@ package admin
 
 import (
 	"context"
+	"sync"
 
 	"google.golang.org/grpc"
 
@@ -12,9 +13,11 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/parts/authority"
 	"github.com/sluice-project/sluice/scheduler/parts/cluster"
+	"github.com/sluice-project/sluice/scheduler/parts/copier"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/parts/policy"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/workers"
 )
@@ -27,11 +30,14 @@ type Service struct {
 	record    *record.Service
 	authority *authority.Service
 	policy    *policy.Service
+	copier    *copier.Copier
+	removing  sync.Mutex // Two servers that leave together must not count on each other's copies.
 }
 
 // New makes the service.
-func New(env part.Env, group *cluster.Service, record *record.Service, authority *authority.Service, policy *policy.Service) *Service {
-	return &Service{Env: env, group: group, record: record, authority: authority, policy: policy}
+func New(env part.Env, group *cluster.Service, record *record.Service, authority *authority.Service, policy *policy.Service,
+	files *copier.Copier) *Service {
+	return &Service{Env: env, group: group, record: record, authority: authority, policy: policy, copier: files}
 }
 
 // onLeader answers a request locally if this server leads, and otherwise forwards it to the leader.
@@ -74,17 +80,32 @@ func (s *Service) TransferLeadership(ctx context.Context, req *sluicev1.Transfer
 // RemoveServer takes a server out of the group, one at a time.
 func (s *Service) RemoveServer(ctx context.Context, req *sluicev1.RemoveServerRequest) (*sluicev1.RemoveServerResponse, error) {
 	return onLeader(ctx, s, req, func(ctx context.Context, req *sluicev1.RemoveServerRequest) (*sluicev1.RemoveServerResponse, error) {
-		out, err := s.group.Remove(ctx, req, s.authority.CheckRemoval)
-		_, former := s.group.View().Servers[req.Server]
-		if err != nil && (workload.KindOf(err) != workload.NotFound || !former) {
-			return nil, err
-		}
-		if stays := s.policy.Dismiss(ctx, req.Server); stays != nil {
-			return nil, workload.Errorf(workload.Conflict, "server %s was removed, but its etcd member could not be removed: %v", req.Server, stays).
-				Hint("start etcd on the other servers, then repeat the command")
-		}
-		return out, err
+		return s.removeServer(ctx, req, s.checkRemoval)
 	}, sluicev1.ClusterClient.RemoveServer)
+}
+
+func (s *Service) checkRemoval(ctx context.Context, server string) error {
+	if err := s.authority.CheckRemoval(ctx, server); err != nil {
+		return err
+	}
+	answer := s.group.Ask(ctx, raftlog.Server{ID: server})
+	return s.copier.CheckRemoval(ctx, copier.Leaver{ID: server, Alive: answer.GetId() == server})
+}
+
+func (s *Service) removeServer(ctx context.Context, req *sluicev1.RemoveServerRequest,
+	check func(context.Context, string) error) (*sluicev1.RemoveServerResponse, error) {
+	s.removing.Lock()
+	defer s.removing.Unlock()
+	out, err := s.group.Remove(ctx, req, check)
+	_, former := s.group.View().Servers[req.Server]
+	if err != nil && (workload.KindOf(err) != workload.NotFound || !former) {
+		return nil, err
+	}
+	if stays := s.policy.Dismiss(ctx, req.Server); stays != nil {
+		return nil, workload.Errorf(workload.Conflict, "server %s was removed, but its etcd member could not be removed: %v", req.Server, stays).
+			Hint("start etcd on the other servers, then repeat the command")
+	}
+	return out, err
 }
 
 // RaiseCommands raises the version of commands, once a person has ruled out a downgrade.

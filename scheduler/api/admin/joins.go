@@ -32,8 +32,7 @@ func (j Joins) CancelJoin(ctx context.Context, r *sluicev1.JoinRequest) (*sluice
 	case at < 0:
 		err = j.s.policy.Dismiss(ctx, r.Id)
 	case members[at].Life == r.Life:
-		_, err = j.s.RemoveServer(ctx, &sluicev1.RemoveServerRequest{Server: r.Id})
-		err = wire.FromStatus(err)
+		_, err = j.s.removeServer(ctx, &sluicev1.RemoveServerRequest{Server: r.Id}, j.s.authority.CheckRemoval) // It keeps its files for the next try.
 	}
 	return &sluicev1.JoinResponse{}, wire.ToStatus(err)
 }

@@ -4,7 +4,9 @@ import (
 	"runtime"
 	"strconv"
 
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/store/inventory"
 )
 
 // Every server exports these about itself.
@@ -15,11 +17,24 @@ var (
 	diskFreeDesc      = newDesc("disk_free_bytes", "Room that is left below the data directory.")
 	diskSizeDesc      = newDesc("disk_size_bytes", "Size of the file system that holds the data directory, without its reserved blocks.")
 	diskLowDesc       = newDesc("disk_low", "1 while this server takes no new jobs because its disk is nearly full.")
+	heldDesc          = newDesc("files_bytes", "What the data directory holds of each kind.", "kind")
+	lackingDesc       = newDesc("files_lacking", "Data sets, results, snapshots or trends that this server has yet to copy.", "kind")
+	lackingBytesDesc  = newDesc("files_lacking_bytes", "What this server has yet to copy from the others, where the size is known.", "kind")
 	clockDesc         = newDesc("clock_lead_seconds", "By how much the clock of this server runs ahead, or behind if negative; 0 while it can be relied on.")
 	certDesc          = newDesc("certificate_expiry_timestamp_seconds", "When a certificate of this server ends.", "certificate")
 	backupDesc        = newDesc("backup_timestamp_seconds", "When the newest backup was taken through this server; 0 = none since it has its data.")
 	backupFailingDesc = newDesc("backup_failing", "1 while this server's scheduled backup fails.")
 )
+
+func collectHoldings(gauge gaugeFunc, holdings []*sluicev1.Holding) {
+	for _, h := range holdings {
+		gauge(heldDesc, float64(h.GetBytes()), h.GetKind())
+		if inventory.Kind(h.GetKind()).Copied() {
+			gauge(lackingDesc, float64(h.GetLacking()), h.GetKind())
+			gauge(lackingBytesDesc, float64(h.GetLackingBytes()), h.GetKind())
+		}
+	}
+}
 
 // collectHost exports the health of this server and its machine. It needs no leader, so that it can show why
 // there is none.
@@ -31,6 +46,9 @@ func (m *Metrics) collectHost(gauge gaugeFunc, g part.Group) {
 	}
 	for _, s := range []string{"leader", "follower", "unreachable"} {
 		gauge(membersDesc, float64(members[s]), s)
+	}
+	if m.conf.Holdings != nil {
+		collectHoldings(gauge, m.conf.Holdings())
 	}
 	if m.conf.Host == nil {
 		return

@@ -44,6 +44,8 @@ type Config struct {
 	Services  leader.ServiceReports
 	// Sessions counts the agents that are connected to this server. It may be nil.
 	Sessions func() int
+	// Holdings describes the files beside the log. It may be nil.
+	Holdings func() []*sluicev1.Holding
 	// Host describes the server's machine. It may be nil.
 	Host   func() part.Host
 	Panics *part.Panics

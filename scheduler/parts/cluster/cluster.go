@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/store/inventory"
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -100,7 +101,7 @@ type Service struct {
 }
 
 // Dir is where a data directory holds the log.
-func Dir(data string) string { return filepath.Join(data, "raft") }
+func Dir(data string) string { return filepath.Join(data, inventory.RaftDir) }
 
 // New opens the log.
 func New(env part.Env, conf Config) (*Service, error) {

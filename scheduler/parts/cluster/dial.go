@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -18,6 +19,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
 )
 
 // quickReconnect suits servers that restart within a second.
@@ -133,6 +135,23 @@ func (s *Service) Others() []string {
 		seen[addr] = true
 		return twice
 	})
+}
+
+// OtherMembers lists each other member once. A new machine may take a dead member's address, and must not answer for both.
+func (s *Service) OtherMembers() (others []part.Member) {
+	v, told := s.View(), s.peerAddrs.all()
+	taken := map[string]bool{s.parts.GRPC: true}
+	for _, m := range slices.Backward(s.replica.Servers()) {
+		if m.ID == s.Self {
+			continue
+		}
+		other := part.Member{ID: m.ID, Life: m.Life}
+		if address := cmp.Or(v.Servers[m.ID].GRPC, told[m.ID]); !taken[address] {
+			other.Address, taken[address] = address, true
+		}
+		others = append(others, other)
+	}
+	return others
 }
 
 // members lists the gRPC addresses of the group, the leader's first.

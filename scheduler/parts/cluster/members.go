@@ -54,7 +54,7 @@ func (s *Service) describeMember(ctx context.Context, m raftlog.Server, grpc str
 	out.BooksCopy, out.Commands, out.Backups = d.BooksCopy, max(d.Schema, 1), d.Backups
 	out.Keyless, out.StoreTrouble, out.Settings = d.Keyless, d.StoreTrouble, d.Settings
 	out.BooksCondition, out.StoreCondition = d.BooksCondition, d.StoreCondition
-	out.UnreadableFiles = d.UnreadableFiles
+	out.UnreadableFiles, out.Holdings = d.UnreadableFiles, d.Holdings
 	return out, d.CommitIndex
 }
 

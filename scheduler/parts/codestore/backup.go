@@ -3,13 +3,11 @@ package codestore
 import (
 	"context"
 	"io"
-	"os"
-	"path/filepath"
+	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/store/backup"
-	"github.com/sluice-project/sluice/workload"
 )
 
 // ForBackup returns the files of the archives that a state needs, by their digests. It fetches those that
@@ -32,7 +30,7 @@ func (s *Store) ForBackup(v *state.View) map[string]string {
 // Stopped is the store in the data directory of a server that does not run.
 type Stopped string
 
-func (d Stopped) store() *Store { return New(part.Env{Dir: string(d)}, nil) }
+func (d Stopped) store() *Store { return &Store{env: part.Env{Dir: string(d)}} }
 
 // ForBackup is like the Store's, but asks no other server.
 func (d Stopped) ForBackup(v *state.View) map[string]string {
@@ -45,26 +43,30 @@ func (d Stopped) ForBackup(v *state.View) map[string]string {
 	return files
 }
 
-// Restore stores the archives of a backup. It returns the open jobs whose code the backup lacks.
-func (d Stopped) Restore(f *backup.File) (lacking []workload.JobID, err error) {
-	v := f.State.Clone().View()
-	owners := neededBy(v)
-	err = f.EachCode(func(digest string, archive io.Reader) error {
+// Restore stores the archives of a backup.
+func (d Stopped) Restore(f *backup.File) error {
+	owners := neededBy(f.State.Clone().View())
+	return f.EachCode(func(digest string, archive io.Reader) error {
 		_, err := d.store().folderOf(owners[digest]).Save(chunksOf(archive), digest)
-		delete(owners, digest)
 		return err
 	})
-	for _, id := range v.JobIDs() {
-		j := v.Jobs.Ref(id)
-		if _, lost := owners[j.Spec.Run.Code]; lost && !j.Phase.Final() {
-			lacking = append(lacking, id)
-		}
-	}
-	return lacking, err
 }
 
-// Clear removes all archives, after a restore that has failed.
-func (d Stopped) Clear() error { return os.RemoveAll(filepath.Join(string(d), archivesDir)) }
+// WithoutCode names the open jobs and the services whose archives a place does not have.
+func WithoutCode(v *state.View, has func(digest string) bool) (names []string) {
+	for _, svc := range v.Services {
+		if digest := svc.Spec.Job.Run.Code; digest != "" && !has(digest) {
+			names = append(names, "service "+svc.Spec.Job.Name)
+		}
+	}
+	slices.Sort(names)
+	for _, id := range v.JobIDs() {
+		if j := v.Jobs.Ref(id); j.Spec.Run.Code != "" && !j.Phase.Final() && !has(j.Spec.Run.Code) {
+			names = append(names, "job "+id.String())
+		}
+	}
+	return names
+}
 
 func chunksOf(r io.Reader) func() ([]byte, error) {
 	buffer := make([]byte, 256<<10)

@@ -1,11 +1,12 @@
 // Package codestore keeps the snapshots of code that jobs run from. They are files on the servers'
-// disks, outside the log: an upload reaches a majority, and the other servers fetch it later.
+// disks, outside the log: an upload reaches a majority, and the copier brings it to the others.
 package codestore
 
 import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"io/fs"
 	"maps"
 	"os"
@@ -13,33 +14,28 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/grpc"
-
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/copier"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/store/inventory"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/code"
 )
 
-// Cluster is what the store needs of the other servers.
+// Cluster is what the store needs of the log.
 type Cluster interface {
 	View() *state.View
-	Group(ctx context.Context) part.Group
-	Others() []string
-	Dial(address string) (*grpc.ClientConn, error)
 }
 
 const (
-	// archivesDir lies in the data directory.
-	archivesDir = "code"
 	// quota bounds the bytes of one person's archives, so that nobody fills a server's disk.
 	quota = workload.MaxCodeGiB << 30
 	// maxArchives bounds their number.
 	maxArchives = workload.MaxCodeArchives
 	// submitWindow protects a new archive until its job is in the log.
 	submitWindow    = 10 * time.Minute
-	repairInterval  = time.Minute
+	pruneInterval   = time.Minute
 	transferTimeout = 5 * time.Minute
 )
 
@@ -48,22 +44,25 @@ type Store struct {
 	sluicev1.UnsafeCodeServer
 	env     part.Env
 	cluster Cluster
+	copier  *copier.Copier
 	uploads uploads
 }
 
 // New returns the store below the server's data directory.
-func New(env part.Env, cluster Cluster) *Store { return &Store{env: env, cluster: cluster} }
+func New(env part.Env, cluster Cluster, peers *copier.Copier) *Store {
+	s := &Store{env: env, cluster: cluster, copier: peers}
+	peers.Add(inventory.Code, s)
+	return s
+}
 
 // Run keeps this server's archives in step with the jobs.
-func (s *Store) Run(ctx context.Context) error { return part.Run(ctx, s.repairLoop, s.purgeLoop) }
+func (s *Store) Run(ctx context.Context) error { return part.Run(ctx, s.pruneLoop, s.purgeLoop) }
 
-// repairLoop fetches the archives that open jobs need and this server lacks, and removes unused ones.
-func (s *Store) repairLoop(ctx context.Context) error {
-	for part.Wait(ctx, nil, repairInterval) {
-		for digest, owner := range neededBy(s.cluster.View()) {
-			if _, err := s.ensure(ctx, digest, owner); err != nil {
-				s.env.Logger.Warn("the code of an unfinished job is missing", "digest", digest, "err", err)
-			}
+// pruneLoop removes the archives that no open job has needed for their retention.
+func (s *Store) pruneLoop(ctx context.Context) error {
+	for part.Wait(ctx, nil, pruneInterval) {
+		for digest := range neededBy(s.cluster.View()) {
+			_, _ = s.find(digest) // The copier reports a missing one.
 		}
 		for _, folder := range s.folders() {
 			folder.Prune()
@@ -99,11 +98,11 @@ func codeOfService(svc state.Service) map[string]string {
 
 func (s *Store) folderOf(owner string) code.Folder {
 	name := sha256.Sum256([]byte(owner))
-	return code.Folder(filepath.Join(s.env.Dir, archivesDir, hex.EncodeToString(name[:16])))
+	return code.Folder(filepath.Join(s.env.Dir, inventory.CodeDir, hex.EncodeToString(name[:16])))
 }
 
 func (s *Store) folders() []code.Folder {
-	dir := filepath.Join(s.env.Dir, archivesDir)
+	dir := filepath.Join(s.env.Dir, inventory.CodeDir)
 	entries, _ := os.ReadDir(dir) // The directory appears with the first archive.
 	var all []code.Folder
 	for _, entry := range entries {
@@ -116,6 +115,16 @@ func (s *Store) folders() []code.Folder {
 func (s *Store) find(digest string) (string, error) {
 	for _, folder := range s.folders() {
 		if folder.Touch(digest) {
+			return folder.Path(digest), nil
+		}
+	}
+	return "", missing(digest)
+}
+
+// locate is find for another server. Its copy is no use, and must not lengthen the retention.
+func (s *Store) locate(digest string) (string, error) {
+	for _, folder := range s.folders() {
+		if _, err := os.Stat(folder.Path(digest)); err == nil {
 			return folder.Path(digest), nil
 		}
 	}
@@ -137,21 +146,21 @@ func (s *Store) ensure(ctx context.Context, digest, owner string) (string, error
 // fetchFromOthers copies an archive into its owner's folder. The error is NotFound only if every
 // server has denied having it.
 func (s *Store) fetchFromOthers(ctx context.Context, digest, owner string) (string, error) {
-	folder, failure := s.folderOf(owner), missing(digest)
-	for _, address := range s.cluster.Others() {
-		err := s.fetch(ctx, address, digest, folder)
-		if err == nil {
-			return folder.Path(digest), nil
-		}
-		if workload.KindOf(err) == workload.Exhausted {
-			return "", err
-		}
-		if workload.KindOf(err) != workload.NotFound {
-			failure = workload.Errorf(workload.Unavailable, "cannot fetch code snapshot %s from %s: %v", digest, address, err)
-		}
+	folder := s.folderOf(owner)
+	err := s.copier.FromAny(ctx, download(digest, folder))
+	if errors.Is(err, copier.ErrNowhere) {
+		return "", missing(digest)
 	}
-	return "", failure
+	return folder.Path(digest), err
 }
+
+// usage is what one owner's archives take.
+type usage struct {
+	count int
+	bytes int64
+}
+
+func (u usage) takesAnother() bool { return u.count < maxArchives && u.bytes+code.MaxArchive <= quota }
 
 // makeRoom removes an owner's oldest unused archives until another of the largest size fits.
 func (s *Store) makeRoom(owner string) error {
@@ -161,7 +170,7 @@ func (s *Store) makeRoom(owner string) error {
 	for _, info := range archives {
 		size += info.Size()
 	}
-	fits := func() bool { return count < maxArchives && size+code.MaxArchive <= quota }
+	fits := func() bool { return usage{count, size}.takesAnother() }
 	if fits() {
 		return nil
 	}

@@ -5,24 +5,26 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
+
+	"google.golang.org/grpc"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/store/inventory"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/code"
 )
 
-// grantsDir has a folder for each tenant, with an empty file for each archive that was uploaded for it.
-const grantsDir = "code-grants"
-
 // askTimeout is how long another server may take to say who may run an archive.
-const askTimeout = 2 * time.Second
+const askTimeout = 4 * time.Second
 
+// grantsOf has an empty file for each archive that was uploaded for a tenant.
 func (s *Store) grantsOf(tenant workload.TenantName) code.Folder {
-	return code.Folder(filepath.Join(s.env.Dir, grantsDir, string(tenant)))
+	return code.Folder(filepath.Join(s.env.Dir, inventory.GrantsDir, string(tenant)))
 }
 
 // tenantOfUpload returns the tenant that may run the caller's upload, or "" if only the caller may.
@@ -58,17 +60,11 @@ func (s *Store) CheckCode(ctx context.Context, v *state.View, digest, submitter 
 		return nil
 	}
 	// This server may have missed the upload. A majority has not, so a majority's denial is final.
-	others, denials := s.cluster.Others(), 1
-	for _, address := range others {
-		err := s.ask(ctx, address, &sluicev1.DownloadCodeRequest{Digest: digest, Submitter: submitter, Tenant: string(tenant)})
-		if err == nil {
-			return nil
-		}
-		if workload.KindOf(err) == workload.NotFound {
-			denials++
-		}
+	granted, err := s.grantedElsewhere(ctx, &sluicev1.DownloadCodeRequest{Digest: digest, Submitter: submitter, Tenant: string(tenant)})
+	if granted {
+		return nil
 	}
-	if denials <= (len(others)+1)/2 {
+	if err != nil {
 		return workload.Errorf(workload.Unavailable, "too few servers are reachable to find code snapshot %s", digest).Hint("sluice cluster status")
 	}
 	return workload.FieldErrorf(workload.Invalid, "run.code", "tenant %s has no snapshot %s", tenant, digest).Hint("take one with sluice run --print")
@@ -88,24 +84,30 @@ func usedBy(v *state.View, tenant workload.TenantName, digest string) bool {
 	return false
 }
 
-// ask reports whether another server would send an archive.
-func (s *Store) ask(ctx context.Context, address string, req *sluicev1.DownloadCodeRequest) error {
+// grantedElsewhere reports whether another server would send an archive. It fails unless a majority answers.
+func (s *Store) grantedElsewhere(ctx context.Context, req *sluicev1.DownloadCodeRequest) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	conn, err := s.cluster.Dial(address)
-	if err != nil {
+	var granted atomic.Bool
+	err := s.copier.OnMajority(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		stream, err := sluicev1.NewCodeClient(conn).DownloadCode(ctx, req)
+		if err == nil {
+			_, err = stream.Recv()
+		}
+		if err == nil {
+			granted.Store(true)
+			cancel()
+		} else if workload.KindOf(wire.FromStatus(err)) == workload.NotFound {
+			return nil
+		}
 		return err
-	}
-	stream, err := sluicev1.NewCodeClient(conn).DownloadCode(ctx, req)
-	if err == nil {
-		_, err = stream.Recv()
-	}
-	return wire.FromStatus(err)
+	})
+	return granted.Load(), err
 }
 
 // pruneGrants removes the grants whose archives are gone.
 func (s *Store) pruneGrants() {
-	tenants, _ := os.ReadDir(filepath.Join(s.env.Dir, grantsDir)) // The directory appears with the first grant.
+	tenants, _ := os.ReadDir(filepath.Join(s.env.Dir, inventory.GrantsDir)) // The directory appears with the first grant.
 	stored := map[string]bool{}
 	for _, folder := range s.folders() {
 		for _, info := range folder.List() {
@@ -115,7 +117,7 @@ func (s *Store) pruneGrants() {
 	for _, tenant := range tenants {
 		folder := s.grantsOf(workload.TenantName(tenant.Name()))
 		for _, info := range folder.List() {
-			if !stored[info.Name()] && time.Since(info.ModTime()) > repairInterval { // A newer one's archive may have come since.
+			if !stored[info.Name()] && time.Since(info.ModTime()) > pruneInterval { // A newer one's archive may have come since.
 				os.Remove(folder.Path(info.Name()))
 			}
 		}

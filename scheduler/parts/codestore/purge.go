@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/code"
 )
 
 // purgeInterval is how often a server looks for newly removed tenants.
@@ -48,11 +49,9 @@ func (s *Store) purge(v *state.View, r state.Removal) error {
 	}
 	var errs []error
 	for _, folder := range s.folders() {
-		theirs := slices.ContainsFunc(r.People, func(person string) bool { return s.folderOf(person) == folder })
 		for _, info := range folder.List() {
 			digest := "sha256:" + info.Name()
-			_, ran := slices.BinarySearch(r.Code, digest)
-			if (!theirs && !ran) || shared[digest] || workload.InstantOf(info.ModTime()) > r.Wall {
+			if shared[digest] || !s.removes(r, folder, digest, workload.InstantOf(info.ModTime())) {
 				continue
 			}
 			if err := os.Remove(folder.Path(digest)); !errors.Is(err, fs.ErrNotExist) {
@@ -61,4 +60,10 @@ func (s *Store) purge(v *state.View, r state.Removal) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// removes reports whether an archive was of a removed tenant's jobs or people, and has not been used since.
+func (s *Store) removes(r state.Removal, folder code.Folder, digest string, used workload.Instant) bool {
+	_, ran := slices.BinarySearch(r.Code, digest)
+	return used <= r.Wall && (ran || slices.ContainsFunc(r.People, func(person string) bool { return s.folderOf(person) == folder }))
 }

@@ -7,13 +7,12 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
-	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/workload"
 )
 
 func TestPurgeSparesWhatOthersUse(t *testing.T) {
 	t.Parallel()
-	s, v, removed := New(part.Env{Dir: t.TempDir()}, nil), state.New(), time.Now().Add(-time.Hour)
+	s, v, removed := Stopped(t.TempDir()).store(), state.New(), time.Now().Add(-time.Hour)
 	v.Jobs.Put(9, state.Job{ID: 9, Spec: workload.Spec{Tenant: "blue", Run: workload.Run{Code: "sha256:shared"}}})
 	archives := []struct {
 		owner, name string

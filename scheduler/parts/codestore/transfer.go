@@ -6,11 +6,13 @@ import (
 	"os"
 	"slices"
 	"sync"
-	"sync/atomic"
+
+	"google.golang.org/grpc"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/parts/copier"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/code"
@@ -69,46 +71,14 @@ func (c *namedChunks) Recv() (*sluicev1.CodeChunk, error) {
 	return chunk, err
 }
 
-// replicate has every reachable server copy an archive.
+// replicate has at least a majority copy an archive.
 func (s *Store) replicate(ctx context.Context, req *sluicev1.CopyCodeRequest) error {
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
-	group := s.cluster.Group(ctx)
-	reached := slices.DeleteFunc(slices.Clone(group.Servers), func(s part.GroupServer) bool { return s.State == "unreachable" })
-	if len(reached) <= len(group.Servers)/2 { // A busy server misses the quick question, and can still take a copy.
-		reached = group.Servers
-	}
-	var copies atomic.Int64
-	var full atomic.Pointer[error]
-	var all sync.WaitGroup
-	for _, server := range reached {
-		if server.ID == group.Self {
-			copies.Add(1)
-			continue
-		}
-		conn, err := s.cluster.Dial(server.Address)
-		if err != nil {
-			continue
-		}
-		all.Go(func() {
-			if _, err := sluicev1.NewCodeClient(conn).CopyCode(ctx, req); err != nil {
-				s.env.Logger.Warn("cannot copy a new code snapshot to a server", "server", server.ID, "err", err)
-				if err := wire.FromStatus(err); workload.KindOf(err) == workload.Exhausted {
-					full.Store(&err)
-				}
-				return
-			}
-			copies.Add(1)
-		})
-	}
-	all.Wait()
-	if n := int(copies.Load()); n <= len(group.Servers)/2 {
-		if err := full.Load(); err != nil {
-			return *err
-		}
-		return workload.Errorf(workload.Unavailable, "only %d of %d servers could store the code", n, len(group.Servers)).Hint("sluice cluster status")
-	}
-	return nil
+	return s.copier.OnMajority(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		_, err := sluicev1.NewCodeClient(conn).CopyCode(ctx, req)
+		return err
+	})
 }
 
 // CopyCode fetches an archive that another server has just received.
@@ -158,7 +128,7 @@ func (s *Store) fileFor(ctx context.Context, req *sluicev1.DownloadCodeRequest) 
 		if req.GetSubmitter() != "" && !s.allows(req.GetDigest(), req.GetSubmitter(), workload.TenantName(req.GetTenant())) {
 			return "", missing(req.GetDigest())
 		}
-		return s.find(req.GetDigest())
+		return s.locate(req.GetDigest())
 	}
 	job := s.cluster.View().Jobs.At(workload.JobID(req.GetJob()))
 	attempt, _ := job.Current()
@@ -169,13 +139,9 @@ func (s *Store) fileFor(ctx context.Context, req *sluicev1.DownloadCodeRequest) 
 	return s.ensure(ctx, req.GetDigest(), job.Actor)
 }
 
-// fetch copies an archive from another server.
-func (s *Store) fetch(ctx context.Context, address, digest string, folder code.Folder) error {
-	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
-	defer cancel()
-	conn, err := s.cluster.Dial(address)
-	if err != nil {
-		return err
+// download copies an archive from another server.
+func download(digest string, folder code.Folder) copier.Call {
+	return func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		return wire.DownloadCode(ctx, conn, &sluicev1.DownloadCodeRequest{Digest: digest}, guardedFolder{folder, part.StatDisk})
 	}
-	return wire.DownloadCode(ctx, conn, &sluicev1.DownloadCodeRequest{Digest: digest}, guardedFolder{folder, part.StatDisk})
 }

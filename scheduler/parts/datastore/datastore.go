@@ -11,21 +11,20 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-
-	"google.golang.org/grpc"
+	"sync/atomic"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/copier"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/store/backup/place"
+	"github.com/sluice-project/sluice/scheduler/store/inventory"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/pieces"
 )
 
-// Cluster is what the store needs of the log and of the other servers.
+// Cluster is what the store needs of the log.
 type Cluster interface {
 	part.SyncedLog
-	Others() []string
-	Dial(address string) (*grpc.ClientConn, error)
 }
 
 // Location is the cluster's setting. Without an address, the pieces lie on the servers.
@@ -45,8 +44,12 @@ func (l Location) Open() (_ Location, err error) {
 
 // Store is one server's way to the pieces.
 type Store struct {
+	// NewestBackup returns the log index of the cluster's newest backup, or 0. It is set before Run.
+	NewestBackup func(context.Context) uint64
+
 	env      part.Env
 	cluster  Cluster
+	copier   *copier.Copier
 	location part.Setting[Location]
 	folder   folder
 	pending  pending
@@ -57,11 +60,15 @@ type Store struct {
 	// sweeping guards the sweepers, and health the leader's updates of state.StoreHealth.
 	sweeping, health   sync.Mutex
 	ofFolder, ofBucket sweeper
+	deletedBytes       atomic.Int64 // Deleted pieces take so much of the folder, and give way to anything.
+	whole              wholeDirs
 }
 
 // New returns the store of a server.
-func New(env part.Env, cluster Cluster, location part.Setting[Location]) *Store {
-	s := &Store{env: env, cluster: cluster, location: location, folder: folder(filepath.Join(env.Dir, "store"))}
+func New(env part.Env, cluster Cluster, peers *copier.Copier, location part.Setting[Location]) *Store {
+	s := &Store{env: env, cluster: cluster, copier: peers, location: location, folder: folder(filepath.Join(env.Dir, inventory.StoreDir))}
+	s.loadDeleted()
+	peers.Add(inventory.Data, s)
 	s.statDisk = part.StatDisk
 	s.boot = readBootID()
 	s.pending.uploads = map[state.TreeID]*pendingUpload{}

@@ -45,7 +45,7 @@ func (s *Store) fits(bytes int64) error {
 	return err
 }
 
-// planRoom returns the spare versions that must go for a level. It refuses if all of them would not do.
+// planRoom returns the spare versions that must go for a level, after the deleted pieces. It refuses if all of them would not do.
 func (s *Store) planRoom(ctx context.Context, level floor) ([]state.TreeID, error) {
 	if lack, err := s.checkRoom(level); lack == 0 {
 		return nil, err
@@ -53,6 +53,11 @@ func (s *Store) planRoom(ctx context.Context, level floor) ([]state.TreeID, erro
 	v := s.cluster.View() // A view from after the sweep could lack a version whose pieces still take room.
 	_, sweepErr := s.Sweep(ctx, false)
 	lack, refusal := s.checkRoom(level)
+	if deleted := s.deletedBytes.Load(); lack > deleted {
+		lack -= deleted
+	} else if lack > 0 {
+		return nil, nil
+	}
 	if lack == 0 || sweepErr != nil { // Without a working sweep, an eviction frees nothing.
 		return nil, refusal
 	}
@@ -71,13 +76,19 @@ func (s *Store) makeRoom(ctx context.Context, level floor) error {
 	defer s.evicting.Unlock()
 	for {
 		victims, err := s.planRoom(ctx, level)
-		if len(victims) == 0 {
+		if err != nil {
 			return err
+		}
+		if len(victims) == 0 {
+			return s.reclaim(ctx, level)
 		}
 		if err := s.record(ctx, state.DataChanged{Evict: victims}); err != nil {
 			return err
 		}
 		if _, err := s.Sweep(ctx, false); err != nil {
+			return err
+		}
+		if err := s.reclaim(ctx, level); err != nil {
 			return err
 		}
 		s.awaitRoom(ctx, level)

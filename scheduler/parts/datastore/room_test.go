@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/copier"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -31,7 +32,6 @@ type rig struct {
 }
 
 func (r *rig) View() *state.View                         { return r.state.View() }
-func (r *rig) Others() []string                          { return nil }
 func (r *rig) WaitApplied(context.Context, uint64) error { return nil }
 
 func (r *rig) Propose(_ context.Context, c state.Command) (uint64, state.Result, error) {
@@ -39,11 +39,15 @@ func (r *rig) Propose(_ context.Context, c state.Command) (uint64, state.Result,
 	return r.state.Index, result, result.Err()
 }
 
+type alone struct{ copier.Cluster }
+
+func (alone) OtherMembers() []part.Member { return nil }
+
 // newRig has room for five pieces, and three versions with four.
 func newRig(t *testing.T) *rig {
 	r := &rig{t: t, state: state.New(), free: rigDisk.StoreFloor() + 5.5*pieceSize}
 	r.state.Apply(1, state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion, New: true}})
-	r.store = New(part.Env{Dir: t.TempDir()}, r, part.Fixed(Location{}))
+	r.store = New(part.Env{Dir: t.TempDir()}, r, copier.New(part.Env{}, alone{}), part.Fixed(Location{}))
 	r.store.statDisk = r.statDisk
 	expect.NoError(t, r.store.Prepare(t.Context()))
 	for _, content := range []string{"ab", "ac", "ad"} {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/store/inventory"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/pieces"
 )
@@ -28,11 +30,14 @@ type sweeper struct {
 	since   time.Time
 	clean   map[string]string // It holds a description of each one's record at that time.
 	missing []state.TreeID
+	deleted deletions
+	failing bool // The store had a fault at the last sweep.
 }
 
 // Run keeps this server's folder in step with the log.
 func (s *Store) Run(ctx context.Context) error {
-	return part.Run(ctx, s.sweepLoop, part.Pass(s.yieldRoom).Repeat, s.yieldToFetches().Repeat, part.Pass(s.renewUsage).Repeat)
+	return part.Run(ctx, s.sweepLoop, part.Pass(s.yieldDeleted).Repeat, part.Pass(s.yieldRoom).Repeat, s.yieldToFetches().Repeat,
+		part.Pass(s.renewUsage).Repeat)
 }
 
 func (s *Store) sweepLoop(ctx context.Context) error {
@@ -45,8 +50,8 @@ func (s *Store) sweepLoop(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// Sweep deletes the pieces that nothing can need again, in the bucket or in this server's folder. The folder also
-// gets those that it lacks. Sweep returns the trees that are not whole.
+// Sweep finds the pieces that the log no longer lists, in the bucket or in this server's folder, and removes those
+// whose time is over. It returns the trees that have lost a piece.
 func (s *Store) Sweep(ctx context.Context, inBucket bool) ([]state.TreeID, error) {
 	s.sweeping.Lock()
 	defer s.sweeping.Unlock()
@@ -54,12 +59,8 @@ func (s *Store) Sweep(ctx context.Context, inBucket bool) ([]state.TreeID, error
 	if !v.Data.InUse() {
 		return nil, nil
 	}
-	w, live := &s.ofFolder, v.LiveTrees()
+	w, live := &s.ofFolder, liveIn(v, inBucket)
 	pass := sweep{Store: s, view: v, inBucket: inBucket, objects: s.folder}
-	for dir, trees := range live {
-		live[dir] = slices.DeleteFunc(trees, func(t workload.Tree) bool { return t.Bucket != inBucket })
-		slices.SortFunc(live[dir], func(a, b workload.Tree) int { return cmp.Compare(a.Manifest, b.Manifest) })
-	}
 	if inBucket {
 		w, pass.objects = &s.ofBucket, noObjects{}
 		if location.Bucket != nil {
@@ -69,26 +70,38 @@ func (s *Store) Sweep(ctx context.Context, inBucket bool) ([]state.TreeID, error
 	if w.place != location.Address || time.Since(w.since) > rereadEvery {
 		w.place, w.since, w.clean = location.Address, time.Now(), map[string]string{}
 	}
+	pass.deleted = w.deleted
+	defer s.saveDeleted()
 	dirs, err := pass.directories(ctx)
 	if err != nil {
 		return w.missing, err
 	}
+	slices.Sort(dirs)
+	maps.DeleteFunc(w.deleted, func(dir string, _ []*deletion) bool {
+		_, exists := slices.BinarySearch(dirs, dir)
+		return !exists
+	})
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(dirs, maps.Keys(live))))) {
 		record := fmt.Sprint(v.Data.Uploads[dir].Upload, live[dir])
 		if w.clean[dir] == record {
 			continue
 		}
-		missing, failure := pass.directory(ctx, dir, live[dir])
+		missing, whole, failure := pass.directory(ctx, dir, live[dir])
 		if failure != nil {
 			err = cmp.Or(err, failure)
 			continue
 		}
 		w.missing = append(slices.DeleteFunc(slices.Clone(w.missing), func(id state.TreeID) bool { return id.Dir == dir }), missing...)
-		if len(missing) == 0 {
+		if whole {
 			w.clean[dir] = record
 		}
 	}
-	return w.missing, err
+	failing := inBucket && v.Data.Fault != ""
+	if failing && w.failing { // A bucket that lists its objects and keeps refusing new ones may be full.
+		err = cmp.Or(err, w.deleted.free(ctx, pass.objects, (w.deleted.bytes()+1)/2))
+	}
+	w.failing = failing
+	return w.missing, cmp.Or(err, pass.expire(ctx))
 }
 
 // noObjects stands for a bucket that the setting no longer names.
@@ -102,6 +115,7 @@ type sweep struct {
 	view     *state.View
 	inBucket bool
 	objects  objects
+	deleted  deletions
 }
 
 // directories lists those of all tenants below the prefixes that the sweep may clean.
@@ -130,54 +144,69 @@ func (s sweep) directories(ctx context.Context) (dirs []string, err error) {
 	return dirs, nil
 }
 
-// directory deletes nothing unless it has found every live tree whole.
-func (s sweep) directory(ctx context.Context, dir string, live []workload.Tree) (missing []state.TreeID, _ error) {
+// directory notes no deletion while a live tree has lost a piece.
+func (s sweep) directory(ctx context.Context, dir string, live []workload.Tree) (missing []state.TreeID, whole bool, _ error) {
 	stored, err := list(ctx, s.objects, dir)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	needed := map[pieces.ID]bool{}
+	needed, whole := map[pieces.ID]bool{}, true
 	for _, tree := range live {
-		if err := s.checkTree(ctx, tree, stored, needed); isLoss(err) {
+		err := s.checkTree(ctx, tree, stored, needed)
+		whole = whole && err == nil
+		if isLoss(err) {
 			missing = append(missing, state.IDOf(tree))
-		} else if err != nil {
-			return nil, err
+		} else if err != nil && !errors.Is(err, errCopying) {
+			return nil, false, err
 		}
 	}
 	if len(missing) > 0 {
-		return missing, nil
+		return missing, false, nil
 	}
+	unlisted := map[uint64]pieces.Manifest{}
 	for p := range stored {
-		if needed[p.ID] || !s.view.MayCollect(state.TreeID{Dir: dir, Upload: p.Upload}, s.inBucket) {
-			continue
-		}
-		if err := s.objects.Remove(ctx, p.Path(dir)); err != nil {
-			return nil, err
+		if !needed[p.ID] && s.mayCollect(state.TreeID{Dir: dir, Upload: p.Upload}) {
+			unlisted[p.Upload] = append(unlisted[p.Upload], p)
 		}
 	}
-	return nil, nil
+	s.deleted.note(dir, unlisted, len(live) > 0, s.view.Index)
+	return nil, whole, nil
 }
 
-// checkTree adds a tree's pieces to needed, and reads those that the list lacks.
-func (s sweep) checkTree(ctx context.Context, tree workload.Tree, stored map[pieces.Piece]bool, needed map[pieces.ID]bool) error {
+// mayCollect adds the uploads after a restored backup, which a restore in place leaves in the folder.
+func (s sweep) mayCollect(id state.TreeID) bool {
+	prefix, _, _ := strings.Cut(id.Dir, "/")
+	_, earlier := s.view.Data.Earlier[prefix]
+	return s.view.MayCollect(id, s.inBucket) || (earlier && !s.inBucket)
+}
+
+// errCopying says that the folder lacks a piece that another server may have.
+var errCopying = errors.New("the copier has yet to fetch a piece")
+
+// checkTree adds a tree's pieces to needed, and looks into those that the list lacks.
+func (s sweep) checkTree(ctx context.Context, tree workload.Tree, stored map[pieces.Piece]bool, needed map[pieces.ID]bool) (result error) {
 	get := s.getter(tree.Dir, s.inBucket)
 	manifest, own, err := get.Manifest(ctx, tree)
 	if err != nil {
 		return err
 	}
 	needed[own.ID] = true
+	lost := s.copier.Lost(inventory.Data)
+	wasMissing := slices.Contains(s.view.Data.Missing, state.IDOf(tree)) // A new leader may not have asked the others yet.
 	var data bytes.Buffer
 	for _, p := range manifest {
 		needed[p.ID] = true
-		if stored[p] {
-			continue
-		}
-		if !s.inBucket && s.fits(p.Size) != nil { // The sweep must still free room. The next full one fetches the piece.
-			continue
-		}
-		if err := get.Verified(ctx, p.ID, &data); err != nil {
-			return err
+		switch {
+		case stored[p]:
+		case s.inBucket:
+			if err := get.Verified(ctx, p.ID, &data); err != nil {
+				return err
+			}
+		case wasMissing || lost(p.Path(tree.Dir)):
+			return errNoPiece
+		default:
+			result = errCopying
 		}
 	}
-	return nil
+	return result
 }

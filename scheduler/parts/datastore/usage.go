@@ -20,13 +20,15 @@ type usage struct {
 	pieces   int
 	bytes    int64
 	byUpload map[state.TreeID]int64
+	// deleted is the part of bytes that gives way to any upload.
+	deleted int64
 	// capacity is what the folder could hold if it were empty.
 	capacity int64
 	// logged is the size of all sets and copies by the log, wherever they lie.
 	logged int64
 }
 
-func (u *usage) room() int64 { return max(u.capacity-u.bytes, 0) }
+func (u *usage) room() int64 { return max(u.capacity-u.bytes+u.deleted, 0) }
 
 // usageCache holds the last count.
 type usageCache struct {
@@ -64,6 +66,7 @@ func (s *Store) countUsage() *usage {
 		return nil
 	})
 	d, _ := s.disk() // A disk that cannot be used has no room.
+	u.deleted = min(s.deletedBytes.Load(), u.bytes)
 	u.capacity = max(u.bytes+d.Free-d.StoreFloor(), 0)
 	for _, set := range v.Data.Sets {
 		u.logged += set.Bytes()

@@ -39,6 +39,7 @@ var reportedForServer = map[string][]incident.Kind{
 	" clock": {incident.ServerRefuses},
 	" disk":  {incident.DiskFull},
 	" log":   {incident.ServerRefuses, incident.DiskFull},
+	" files": {incident.DiskFull},
 	" etcd":  {incident.StoreUnreached},
 }
 

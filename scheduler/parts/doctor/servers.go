@@ -98,6 +98,7 @@ func (c Checkup) CheckServers(m *sluicev1.GetMembersResponse) {
 		}
 		versions[s.GetVersion()] = true
 		c.checkServer(s, historyExists)
+		c.checkHoldings(s)
 	}
 	if len(versions) > 1 {
 		c.Advise("versions", "finish the upgrade", "the servers run %d versions", len(versions))

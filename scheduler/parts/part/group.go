@@ -35,6 +35,13 @@ type GroupServer struct {
 	Store   workload.Condition // It fails while the server cannot read the policy store.
 }
 
+// Member is another server of the group.
+type Member struct {
+	ID      string
+	Life    string // It tells the server's data directory from any that it had before.
+	Address string // It is for gRPC, and empty while it is not known.
+}
+
 // Host is what a server knows of itself and its machine.
 type Host struct {
 	Free, Size   int64                // They are bytes of the data directory's disk. Size is 0 if unknown.

@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/store/books/power"
 	"github.com/sluice-project/sluice/scheduler/store/books/trail"
 	"github.com/sluice-project/sluice/scheduler/store/history"
+	"github.com/sluice-project/sluice/scheduler/store/inventory"
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -64,11 +65,11 @@ func Open(self, dir string, fatal func(error)) (*Machine, error) {
 		return nil, err
 	}
 	m := newMachine(self, h, fatal)
-	if m.books, err = books.Open(filepath.Join(dir, "books")); err == nil {
-		m.trail, err = trail.Open(filepath.Join(dir, "books"))
+	if m.books, err = books.Open(filepath.Join(dir, inventory.BooksDir)); err == nil {
+		m.trail, err = trail.Open(filepath.Join(dir, inventory.BooksDir))
 	}
 	if err == nil {
-		m.power, err = power.Open(filepath.Join(dir, "books"))
+		m.power, err = power.Open(filepath.Join(dir, inventory.BooksDir))
 	}
 	if err != nil {
 		return nil, errors.Join(err, m.Close())

@@ -3,6 +3,7 @@ package trends
 import (
 	"context"
 	"errors"
+	"io"
 	"time"
 
 	"google.golang.org/grpc"
@@ -11,80 +12,134 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/parts/copier"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/report/uptime"
 	"github.com/sluice-project/sluice/scheduler/store/books/past"
+	"github.com/sluice-project/sluice/workload"
 )
 
-const (
-	copyTimeout = 10 * time.Minute
-	// copyTries bounds the wait for a lost server, as nothing is recorded meanwhile.
-	copyTries     = 15
-	maxChunkBytes = 64 << 20
-)
+const maxChunkBytes = 64 << 20
 
-// Copies hands this server's trends to a new one.
+// Copies hands this server's trends to another.
 type Copies struct{ Fleet Fleet }
 
 // FetchTrends implements a method of sluicev1.PeerServer.
-func (c Copies) FetchTrends(_ *sluicev1.FetchTrendsRequest, stream sluicev1.Peer_FetchTrendsServer) error {
+func (c Copies) FetchTrends(req *sluicev1.FetchTrendsRequest, stream sluicev1.Peer_FetchTrendsServer) error {
 	store, err := past.In(stream.Context(), c.Fleet.Power())
 	if err == nil {
-		err = store.Export(stream.Context(), func(rows []byte) error { return stream.Send(&sluicev1.TrendsChunk{Rows: rows}) })
+		send := func(rows []byte) error { return stream.Send(&sluicev1.TrendsChunk{Rows: rows}) }
+		err = store.Export(stream.Context(), workload.Instant(req.GetFromMs()), send)
 	}
 	return wire.ToStatus(err)
 }
 
-// Run records until the context ends. A new server first copies the trends of another, which it may replace.
-func (r *Recorder) Run(ctx context.Context) error {
-	for tries := 0; tries < copyTries; {
-		if r.Group.UpToDate() {
-			err := r.inherit(ctx)
-			if err == nil {
-				break
-			}
-			tries++
-			r.Logger.Warn("cannot copy the fleet's trends from another server", "tries_left", copyTries-tries, "err", err)
-		}
-		if !part.Wait(ctx, nil, minPause) {
-			return ctx.Err()
-		}
-	}
-	return part.Pass(r.Record).Repeat(ctx)
+// compared is the time for which servers compare their trends. It leaves out the hours that one may have trimmed.
+func (r *Recorder) compared() uptime.Span {
+	now, _ := part.Now(r.Fleet, r.Fleet.View())
+	return uptime.Span{From: now.Add(2*time.Hour - uptime.Kept), Until: now + 1}
 }
 
-// inherit succeeds once this server has trends, or if no server has any.
-func (r *Recorder) inherit(ctx context.Context) error {
+// Held implements copier.Lister.
+func (r *Recorder) Held(ctx context.Context) (items []*sluicev1.HeldItem, _ error) {
+	store, err := past.In(ctx, r.Fleet.Power())
+	if err != nil {
+		return nil, err
+	}
+	hours, err := store.Hours(ctx, r.compared())
+	for _, hour := range hours {
+		items = append(items, &sluicev1.HeldItem{AtMs: int64(hour.At), ObservedMs: hour.Observed})
+	}
+	return items, err
+}
+
+// Lacking implements copier.Holder. A server lacks the hours of which another has seen more.
+func (r *Recorder) Lacking(ctx context.Context, offers []copier.Offer) (items []copier.Item, _ error) {
+	if len(offers) == 0 {
+		return nil, nil
+	}
+	own, err := r.Held(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, offer := range offers {
+		if _, lacks := r.firstLacking(own, offer); lacks {
+			items = append(items, copier.Item{ID: offer.Server, Name: "the trends", From: offer.Server, Fetch: r.copyFrom(offer)})
+		}
+	}
+	return items, nil
+}
+
+// firstLacking returns the first hour that an offer would add to.
+func (r *Recorder) firstLacking(own []*sluicev1.HeldItem, offer copier.Offer) (from workload.Instant, lacks bool) {
+	if offer.Unlisted {
+		_, done := r.copiedFrom.Load(offer.Server)
+		return 0, !done
+	}
+	observed := map[int64]int64{}
+	for _, hour := range own {
+		observed[hour.GetAtMs()] = hour.GetObservedMs()
+	}
+	span, skew := r.compared(), time.Duration(r.maxSpan.Load())
+	for _, hour := range offer.Items {
+		at, tolerance := workload.Instant(hour.GetAtMs()), time.Duration(0)
+		switch {
+		case at < span.From || at >= span.Until:
+			continue
+		case offer.Stale: // A few moments must not keep a dead server in the cluster.
+			tolerance = max(skew, Step)
+		case len(own) > 0 && at.Add(time.Hour+skew) > span.Until: // Servers observe at different instants.
+			tolerance = skew
+		}
+		if hour.GetObservedMs() > observed[hour.GetAtMs()]+tolerance.Milliseconds() {
+			return at, true
+		}
+	}
+	return 0, false
+}
+
+func (r *Recorder) copyFrom(offer copier.Offer) copier.Call {
+	return func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		own, err := r.Held(ctx)
+		from, lacks := r.firstLacking(own, offer) // Another server's copy may have filled the gap.
+		if err != nil || !lacks {
+			return err
+		}
+		if len(own) == 0 {
+			from = 0
+		}
+		req := &sluicev1.FetchTrendsRequest{FromMs: int64(from)}
+		stream, err := sluicev1.NewPeerClient(conn).FetchTrends(ctx, req, grpc.MaxCallRecvMsgSize(maxChunkBytes))
+		if err == nil {
+			err = r.merge(ctx, stream)
+		}
+		if err != nil && status.Code(err) != codes.Unimplemented { // An older release has no trends.
+			return err
+		}
+		r.copiedFrom.Store(offer.Server, true)
+		return nil
+	}
+}
+
+// merge pauses the recording from its first chunk on. The next comparison finds that gap.
+func (r *Recorder) merge(ctx context.Context, stream sluicev1.Peer_FetchTrendsClient) error {
 	store, err := past.In(ctx, r.Fleet.Power())
 	if err != nil {
 		return err
 	}
-	var failures error
-	for others := r.Group.Others(); ; others = others[1:] {
-		if last, err := store.Last(ctx); err != nil || last != 0 {
+	chunk, err := stream.Recv()
+	r.writing.Lock()
+	defer r.writing.Unlock()
+	merger := store.Merger()
+	for ; err == nil; chunk, err = stream.Recv() {
+		if err := merger.Add(ctx, chunk.GetRows()); err != nil {
 			return err
 		}
-		if len(others) == 0 {
-			return failures
-		}
-		if err := r.copyFrom(ctx, others[0], store); status.Code(err) != codes.Unimplemented { // An older release has none.
-			failures = errors.Join(failures, err)
-		}
 	}
-}
-
-func (r *Recorder) copyFrom(ctx context.Context, addr string, store past.Store) error {
-	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
-	defer cancel()
-	conn, err := r.Group.Dial(addr)
-	if err != nil {
+	if !errors.Is(err, io.EOF) {
 		return err
 	}
-	stream, err := sluicev1.NewPeerClient(conn).FetchTrends(ctx, &sluicev1.FetchTrendsRequest{}, grpc.MaxCallRecvMsgSize(maxChunkBytes))
-	if err != nil {
-		return err
-	}
-	return store.Import(ctx, func() ([]byte, error) {
-		chunk, err := stream.Recv()
-		return chunk.GetRows(), err
-	})
+	until, err := merger.Finish(ctx)
+	r.last = max(r.last, min(until, r.compared().Until)) // No time counts twice.
+	return err
 }

@@ -4,9 +4,9 @@ import (
 	"context"
 	"log/slog"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
-
-	"google.golang.org/grpc"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/metering"
@@ -35,8 +35,6 @@ type Fleet interface {
 type Group interface {
 	// UpToDate reports whether the server's state is a leader's. Otherwise it shows nothing of the fleet.
 	UpToDate() bool
-	Others() []string
-	Dial(addr string) (*grpc.ClientConn, error)
 }
 
 // Recorder stores the last 30 days of every place. Each server runs one.
@@ -47,19 +45,24 @@ type Recorder struct {
 	Group     Group
 	Logger    *slog.Logger
 
+	copiedFrom sync.Map   // It holds the names of the servers whose trends this process has merged.
+	writing    sync.Mutex // It guards the store and last.
+
 	// An observation stands for the time since the one before, but for no more than maxSpan.
 	last    workload.Instant
-	maxSpan time.Duration
+	maxSpan atomic.Int64 // a time.Duration
 	trimmed workload.Instant
 	failing bool
 }
 
 // Record stores one observation, and returns the pause until the next.
 func (r *Recorder) Record(ctx context.Context) time.Duration {
+	r.writing.Lock()
+	defer r.writing.Unlock()
 	began := time.Now()
 	v := r.Fleet.View()
 	now, _ := part.Now(r.Fleet, v)
-	span := uptime.Span{From: max(r.last, now.Add(-r.maxSpan)), Until: now}
+	span := uptime.Span{From: max(r.last, now.Add(-time.Duration(r.maxSpan.Load()))), Until: now}
 	if span.Millis() > 0 && r.Group.UpToDate() {
 		err := r.store(ctx, v, span)
 		if err != nil && !r.failing && ctx.Err() == nil {
@@ -71,7 +74,7 @@ func (r *Recorder) Record(ctx context.Context) time.Duration {
 	fast := time.Duration(max(speed, 1))
 	pause := part.Pace{Every: max(minPause, sampleEvery/fast), Rest: restRatio, Longest: max(minPause, Step/fast)}.After(time.Since(began))
 	r.last = now
-	r.maxSpan = min(2*pause*fast, 24*time.Hour)
+	r.maxSpan.Store(int64(min(2*pause*fast, 24*time.Hour)))
 	return pause
 }
 

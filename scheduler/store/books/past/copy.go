@@ -2,14 +2,17 @@ package past
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/gob"
 	"errors"
 	"fmt"
-	"io"
-	"slices"
-	"strings"
+	"path/filepath"
+
+	"github.com/sluice-project/sluice/scheduler/report/uptime"
+	"github.com/sluice-project/sluice/scheduler/store/books/power"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // copiedTables ends with the time of the last observation, so a store without that has no whole copy.
@@ -23,23 +26,38 @@ type chunk struct {
 	Rows  [][]any
 }
 
-// Export sends the whole store in chunks, as it is at one instant.
-func (s Store) Export(ctx context.Context, send func([]byte) error) error {
+// Export sends the store from a time on, in chunks, as it is at one instant.
+func (s Store) Export(ctx context.Context, from workload.Instant, send func([]byte) error) error {
 	tx, err := s.db.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
 	if err != nil {
 		return err
 	}
 	defer tx.Rollback()
 	for _, table := range copiedTables {
-		if err := exportTable(tx, table, send); err != nil {
+		end := "until"
+		if table == "means" {
+			end = "(step + 1) * minutes * 60000"
+		}
+		err := eachBatch(ctx, tx, fmt.Sprintf("SELECT * FROM %s WHERE %s > %d", table, end, from), func(batch [][]any) error {
+			var data bytes.Buffer
+			if err := gob.NewEncoder(&data).Encode(chunk{table, batch}); err != nil {
+				return err
+			}
+			return send(data.Bytes())
+		})
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func exportTable(tx *sql.Tx, table string, send func([]byte) error) error {
-	rows, err := tx.Query("SELECT * FROM " + table)
+type querier interface {
+	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
+}
+
+func eachBatch(ctx context.Context, db querier, query string, use func([][]any) error) error {
+	rows, err := db.QueryContext(ctx, query)
 	if err != nil {
 		return err
 	}
@@ -53,11 +71,7 @@ func exportTable(tx *sql.Tx, table string, send func([]byte) error) error {
 		if err != nil || len(batch) == 0 {
 			return err
 		}
-		var data bytes.Buffer
-		if err := gob.NewEncoder(&data).Encode(chunk{table, batch}); err != nil {
-			return err
-		}
-		if err := send(data.Bytes()); err != nil {
+		if err := use(batch); err != nil {
 			return err
 		}
 	}
@@ -78,48 +92,41 @@ func readRows(rows *sql.Rows, width int) (batch [][]any, err error) {
 	return batch, rows.Err()
 }
 
-// Import fills a store that has no observation from another's Export. receive ends with io.EOF.
-func (s Store) Import(ctx context.Context, receive func() ([]byte, error)) error {
-	if last, err := s.Last(ctx); err != nil || last != 0 {
-		return err
-	}
-	for _, table := range copiedTables { // An earlier copy may have broken off.
-		if _, err := s.db.ExecContext(ctx, "DELETE FROM "+table); err != nil {
-			return err
-		}
-	}
-	for {
-		data, err := receive()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if err := s.transact(ctx, func(tx *sql.Tx) error { return insertChunk(tx, data) }); err != nil {
-			return err
-		}
-	}
+// Hours returns the whole cluster's hourly points, which tell how much of each hour the store has seen.
+func (s Store) Hours(ctx context.Context, span uptime.Span) ([]uptime.Point, error) {
+	points, _, err := s.pointsOf(ctx, hourly, "", span)
+	return points, err
 }
 
-func insertChunk(tx *sql.Tx, data []byte) error {
-	var c chunk
-	if err := gob.NewDecoder(bytes.NewReader(data)).Decode(&c); err != nil {
-		return err
-	}
-	if !slices.Contains(copiedTables, c.Table) || len(c.Rows) == 0 {
-		return fmt.Errorf("the copy has %d rows of table %.40q", len(c.Rows), c.Table)
-	}
-	marks := strings.TrimSuffix(strings.Repeat("?,", len(c.Rows[0])), ",")
-	insert, err := tx.Prepare("INSERT INTO " + c.Table + " VALUES (" + marks + ")")
+// ErrUnreadable says that a folder of books has no trends, or damaged ones.
+var ErrUnreadable = errors.New("the trends cannot be read")
+
+// Extract copies the trends in a stopped server's folder of books into a new such folder.
+func Extract(ctx context.Context, from, to string) (err error) {
+	// power.Open would replace a file whose record of power is damaged or of another version.
+	source, err := sql.Open("sqlite", "file:"+filepath.Join(from, power.File)+"?mode=rw")
 	if err != nil {
 		return err
 	}
-	defer insert.Close()
-	for _, row := range c.Rows {
-		if _, err := insert.Exec(row...); err != nil {
-			return err
-		}
+	defer source.Close()
+	record, err := power.Open(to)
+	if err != nil {
+		return err
 	}
-	return nil
+	defer func() { err = errors.Join(err, record.Close()) }()
+	target, err := In(ctx, record)
+	if err != nil {
+		return err
+	}
+	merger := target.Merger()
+	var writeErr error
+	readErr := Store{source}.Export(ctx, 0, func(data []byte) error {
+		writeErr = merger.Add(ctx, data)
+		return writeErr
+	})
+	if readErr != nil {
+		return cmp.Or(writeErr, ctx.Err(), ErrUnreadable)
+	}
+	_, err = merger.Finish(ctx)
+	return err
 }

@@ -1,6 +1,6 @@
 // Package past stores the fleet's last 30 days, as package uptime describes them, beside the record of power.
 //
-// Each server stores its own observations. They are not in the log, so a new server copies another's.
+// Each server stores its own observations. They are not in the log, so servers fill their gaps from one another.
 package past
 
 import (

@@ -3,7 +3,6 @@ package past
 import (
 	"bytes"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -114,35 +113,60 @@ func TestNoDeviceBearsAnothersOutage(t *testing.T) {
 }
 
 func export(t testing.TB, s Store) (chunks [][]byte) {
-	expect.NoError(t, s.Export(t.Context(), func(data []byte) error {
+	expect.NoError(t, s.Export(t.Context(), 0, func(data []byte) error {
 		chunks = append(chunks, data)
 		return nil
 	}))
 	return chunks
 }
 
-func receiving(chunks [][]byte, end error) func() ([]byte, error) {
-	return func() (data []byte, err error) {
-		if len(chunks) == 0 {
-			return nil, end
-		}
-		data, chunks = chunks[0], chunks[1:]
-		return data, nil
+func receive(t testing.TB, into, from Store) *Merger {
+	m := into.Merger()
+	for _, data := range export(t, from) {
+		expect.NoError(t, m.Add(t.Context(), data))
 	}
+	return m
+}
+
+func merge(t testing.TB, into, from Store) {
+	_, err := receive(t, into, from).Finish(t.Context())
+	expect.NoError(t, err)
+}
+
+func observedMinutes(t *testing.T, s Store) (all []int64) {
+	hours, err := s.Hours(t.Context(), minutes(0, 1000))
+	expect.NoError(t, err)
+	for _, hour := range hours {
+		all = append(all, hour.Observed/60_000)
+	}
+	return all
 }
 
 func TestACopyMayBreakOffAndReplacesNoObservation(t *testing.T) {
 	old, joined := open(t), open(t)
 	expect.NoError(t, old.Add(t.Context(), observe(minutes(0, 180), 700, 2)))
-	chunks := export(t, old)
-	if err := joined.Import(t.Context(), receiving(chunks[:len(chunks)-1], io.ErrClosedPipe)); err == nil {
-		t.Error("a broken copy: got no error, want one")
-	}
-	expect.NoError(t, joined.Import(t.Context(), receiving(chunks, io.EOF)))
-	expect.NoError(t, joined.Import(t.Context(), receiving(nil, io.EOF)))
-	expect.Equal(t, "the copy is equal", slices.EqualFunc(export(t, joined), chunks, bytes.Equal), true)
+	receive(t, joined, old)
+	expect.Equal(t, "the hours that a broken copy claims", observedMinutes(t, joined), nil)
+	merge(t, joined, old)
+	merge(t, joined, open(t))
+	expect.Equal(t, "the copy is equal", slices.EqualFunc(export(t, joined), export(t, old), bytes.Equal), true)
 	expect.NoError(t, joined.Add(t.Context(), observe(minutes(180, 181), 700, 2)))
 	expect.Equal(t, "the stop that goes on", describeStops(t, joined, "north/hall-1"), []string{"0s to 3h1m0s: 5792"})
+}
+
+func TestAMergeFillsGapsAndCountsNothingTwice(t *testing.T) {
+	a, b := open(t), open(t)
+	expect.NoError(t, a.Add(t.Context(), observe(minutes(60, 151), 1, 1)))
+	for _, span := range []uptime.Span{minutes(0, 10), minutes(60, 70), minutes(140, 150)} {
+		expect.NoError(t, b.Add(t.Context(), observe(span, 1, 1)))
+	}
+	for range 2 {
+		merge(t, a, b)
+		merge(t, b, a)
+	}
+	expect.Equal(t, "observed minutes", [][]int64{observedMinutes(t, a), observedMinutes(t, b)}, [][]int64{{10, 60, 31}, {10, 60, 31}})
+	expect.NoError(t, b.Add(t.Context(), observe(minutes(151, 152), 1, 1)))
+	expect.Equal(t, "stops", describeStops(t, b, ""), []string{"0s to 10m0s: 320", "1h0m0s to 2h32m0s: 2944"})
 }
 
 func TestAPlaceHasTheIncidentsInAndAroundIt(t *testing.T) {
@@ -198,7 +222,7 @@ func BenchmarkMonth(b *testing.B) {
 	})
 	b.Run("copy", func(b *testing.B) {
 		for b.Loop() {
-			expect.NoError(b, open(b).Import(ctx, receiving(export(b, s), io.EOF)))
+			merge(b, open(b), s)
 		}
 	})
 	b.Run("dip", func(b *testing.B) {

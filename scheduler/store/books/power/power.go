@@ -20,7 +20,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// version must be raised when the tables or the output of proof.Follower change.
+// File is the database's name.
+const File = "power.db"
+
+// version must be raised when the tables or the output of proof.Follower change. A raise must carry the trends over (past.Extract).
 const version = 3
 
 const tables = books.JournalTables + `
@@ -41,7 +44,7 @@ type Record struct{ *books.Journal[proof.Entry] }
 
 // Open opens or creates the record in a directory. An unreadable database is recreated.
 func Open(dir string) (*Record, error) {
-	j, err := books.OpenJournal(books.Projection{Name: "the record of power", File: "power.db", Tables: tables, Version: version}, dir, enter)
+	j, err := books.OpenJournal(books.Projection{Name: "the record of power", File: File, Tables: tables, Version: version}, dir, enter)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,152 @@
+package copier
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const (
+	// stallTimeout ends a call that moves no message. A slow link may take any time in all.
+	stallTimeout = time.Minute
+	// stragglerWait is how long a call waits for the last servers, once a majority has answered.
+	stragglerWait = time.Second
+)
+
+// Call is a request to one other server. Its error is NotFound if that server lacks the thing.
+type Call func(context.Context, grpc.ClientConnInterface) error
+
+// Majority is the number of members that outlasts the loss of any minority.
+func (c *Copier) Majority() int { return majorityWith(c.cluster.OtherMembers()) }
+
+func majorityWith(others []part.Member) int { return (len(others)+1)/2 + 1 }
+
+// OnMajority calls the other members at once. It fails unless those that succeed make a majority with this one.
+func (c *Copier) OnMajority(ctx context.Context, call Call) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	others := c.cluster.OtherMembers()
+	answers := make(chan error, len(others))
+	for _, m := range others {
+		go func() { answers <- c.call(ctx, m, call) }()
+	}
+	var failure error
+	done, majority := 1, majorityWith(others)
+	for range others {
+		if err := <-answers; err != nil {
+			failure = worse(failure, err)
+			continue
+		}
+		done++
+		if done == majority {
+			time.AfterFunc(stragglerWait, cancel)
+		}
+	}
+	switch {
+	case done >= majority:
+		return nil
+	case workload.KindOf(failure) == workload.Exhausted:
+		return failure
+	}
+	return workload.Errorf(workload.Unavailable, "only %d of %d servers serve files: %v", done, len(others)+1, failure).Hint("sluice cluster status")
+}
+
+// worse prefers a full disk, which no further try mends.
+func worse(old, err error) error {
+	if old != nil && workload.KindOf(old) == workload.Exhausted {
+		return old
+	}
+	return err
+}
+
+// ErrNowhere says that every other member has denied having a thing.
+var ErrNowhere = errors.New("no other server has it")
+
+// FromAny calls one member after the other until one succeeds. The error is Unavailable while a member that may have
+// the thing does not answer.
+func (c *Copier) FromAny(ctx context.Context, call Call) error {
+	return c.fromAny(ctx, c.cluster.OtherMembers(), call)
+}
+
+func (c *Copier) fromAny(ctx context.Context, members []part.Member, call Call) error {
+	failure := ErrNowhere
+	for _, m := range c.soundFirst(members) {
+		err := c.call(ctx, m, call)
+		if err == nil || workload.KindOf(err) == workload.Exhausted {
+			return err
+		}
+		if workload.KindOf(err) != workload.NotFound {
+			c.noteFailure(m)
+			failure = workload.Errorf(workload.Unavailable, "cannot copy from server %s: %v", m.ID, err)
+		}
+	}
+	return failure
+}
+
+// soundFirst keeps a silent member from delaying every piece.
+func (c *Copier) soundFirst(members []part.Member) []part.Member {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.SortedStableFunc(slices.Values(members), func(a, b part.Member) int { return c.failed[a.ID].Compare(c.failed[b.ID]) })
+}
+
+func (c *Copier) noteFailure(m part.Member) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.failed[m.ID] = time.Now()
+}
+
+func (c *Copier) call(ctx context.Context, m part.Member, call Call) error {
+	if m.Address == "" {
+		return workload.Errorf(workload.Unavailable, "the address of server %s is not known", m.ID)
+	}
+	conn, err := c.cluster.Dial(m.Address)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	return wire.FromStatus(call(ctx, watchedConn{conn}))
+}
+
+// watchedConn ends the calls that stall. A unary call may bring a deadline of its own.
+type watchedConn struct{ conn grpc.ClientConnInterface }
+
+func (w watchedConn) Invoke(ctx context.Context, method string, req, reply any, opts ...grpc.CallOption) error {
+	if _, bounded := ctx.Deadline(); !bounded {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, stallTimeout)
+		defer cancel()
+	}
+	return w.conn.Invoke(ctx, method, req, reply, opts...)
+}
+
+func (w watchedConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	stalled := time.AfterFunc(stallTimeout, cancel)
+	context.AfterFunc(ctx, func() { stalled.Stop() })
+	stream, err := w.conn.NewStream(ctx, desc, method, opts...)
+	return watchedStream{stream, stalled}, err
+}
+
+type watchedStream struct {
+	grpc.ClientStream
+	stalled *time.Timer
+}
+
+func (s watchedStream) SendMsg(m any) error {
+	s.stalled.Reset(stallTimeout)
+	return s.ClientStream.SendMsg(m)
+}
+
+func (s watchedStream) RecvMsg(m any) error {
+	s.stalled.Reset(stallTimeout)
+	return s.ClientStream.RecvMsg(m)
+}
