@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 )
 
 // bucket is as much of S3 as backups use. It checks no signature: test/real has a real server.
@@ -67,6 +68,7 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		_ = xml.NewEncoder(w).Encode(list) // The caller reports a broken answer.
 	case exists:
+		w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat)) // The client demands it.
 		_, _ = w.Write(object)
 	default:
 		http.NotFound(w, r)
