@@ -72,7 +72,8 @@ func (m *maintained) move() {
 func (m *maintained) restore() {
 	f := m.backUp()
 	doomed := m.stored[m.random.IntN(len(m.stored))].name
-	_, err := sluicev1.NewDataClient(connectClient(m.t, m.leader())).DeleteDataSet(m.admin, &sluicev1.DeleteDataSetRequest{Name: doomed, RequestId: "once"})
+	data := sluicev1.NewDataClient(connectClient(m.t, m.leader()))
+	_, err := data.DeleteDataSet(m.admin, &sluicev1.DeleteDataSetRequest{Name: doomed, RequestId: "once"})
 	expect.NoError(m.t, err)
 	m.beginAgain("restored", func(s *Server) error {
 		_, err := m.inPlace(s).Restore(m.t.Context(), f)

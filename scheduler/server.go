@@ -233,8 +233,8 @@ func (s *Server) make() error {
 	s.grid.ReportFrom(s.record.Power().Drawn)
 	s.prices.AddFaultSource(s.grid.Faults)
 	s.operator = api.NewOperator(s.core(), conf.Log)
-	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Services: s.sessions, Sessions: s.sessions.Connected,
-		Host: s.host, Holdings: s.copier.Holdings, Panics: s.env.Panics})
+	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Services: s.sessions,
+		Sessions: s.sessions.Connected, Host: s.host, Holdings: s.copier.Holdings, Panics: s.env.Panics})
 	s.alarms = alarms.New(s.env, s.cluster, s.operator.Incidents, shared.notifications)
 	s.recorder = &trends.Recorder{Fleet: s.core(), Summary: s.draws.Summary, Incidents: s.operator.Incidents, Group: s.cluster, Logger: s.env.Logger}
 	s.copier.Add(inventory.Trends, s.recorder)

@@ -64,7 +64,7 @@ func (c *Copier) Holdings() (all []*sluicev1.Holding) {
 		if k.backlog == nil {
 			return nil
 		}
-		m.Lacking, m.LackingBytes, m.Lost = int64(len(k.backlog.names)), k.backlog.bytes, int64(k.backlog.lost)
+		m.Lacking, m.LackingBytes, m.Nowhere = int64(len(k.backlog.names)), k.backlog.bytes, int64(k.backlog.lost)
 		if err := k.backlog.trouble; err != nil {
 			m.Trouble = part.Clip(err.Error())
 		}

@@ -30,7 +30,7 @@ func (c Checkup) checkHoldings(s *sluicev1.Member) {
 		if h.GetBytes() > 0 {
 			held = append(held, h.GetKind()+" "+workload.FormatBytes(h.GetBytes()))
 		}
-		if h.GetLost() > 0 {
+		if h.GetNowhere() > 0 {
 			lost = append(lost, h.GetKind())
 		}
 		trouble = cmp.Or(trouble, h.GetTrouble())
