@@ -687,8 +687,8 @@ type Holding struct {
 	Rebuilt       bool                   `protobuf:"varint,3,opt,name=rebuilt,proto3" json:"rebuilt,omitempty"` // the server can make it again from the log
 	Lacking       int64                  `protobuf:"varint,4,opt,name=lacking,proto3" json:"lacking,omitempty"` // data sets, results, snapshots or trends that it has yet to copy from the others
 	LackingBytes  int64                  `protobuf:"varint,5,opt,name=lacking_bytes,json=lackingBytes,proto3" json:"lacking_bytes,omitempty"`
-	Lost          int64                  `protobuf:"varint,6,opt,name=lost,proto3" json:"lost,omitempty"`      // those that no server has
-	Trouble       string                 `protobuf:"bytes,7,opt,name=trouble,proto3" json:"trouble,omitempty"` // why the copy fails
+	Nowhere       int64                  `protobuf:"varint,6,opt,name=nowhere,proto3" json:"nowhere,omitempty"` // those that no server has
+	Trouble       string                 `protobuf:"bytes,7,opt,name=trouble,proto3" json:"trouble,omitempty"`  // why the copy fails
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -758,9 +758,9 @@ func (x *Holding) GetLackingBytes() int64 {
 	return 0
 }
 
-func (x *Holding) GetLost() int64 {
+func (x *Holding) GetNowhere() int64 {
 	if x != nil {
-		return x.Lost
+		return x.Nowhere
 	}
 	return 0
 }
@@ -2450,14 +2450,14 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"data_store\x18\x19 \x01(\v2\x1a.sluice.v1.DataStoreStatusR\tdataStore\x124\n" +
 	"\bsettings\x18\x1e \x03(\v2\x18.sluice.v1.ServerSettingR\bsettings\x12)\n" +
 	"\x10unreadable_files\x18. \x03(\tR\x0funreadableFiles\x12.\n" +
-	"\bholdings\x182 \x03(\v2\x12.sluice.v1.HoldingR\bholdings\"\xba\x01\n" +
+	"\bholdings\x182 \x03(\v2\x12.sluice.v1.HoldingR\bholdings\"\xc0\x01\n" +
 	"\aHolding\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
 	"\arebuilt\x18\x03 \x01(\bR\arebuilt\x12\x18\n" +
 	"\alacking\x18\x04 \x01(\x03R\alacking\x12#\n" +
-	"\rlacking_bytes\x18\x05 \x01(\x03R\flackingBytes\x12\x12\n" +
-	"\x04lost\x18\x06 \x01(\x03R\x04lost\x12\x18\n" +
+	"\rlacking_bytes\x18\x05 \x01(\x03R\flackingBytes\x12\x18\n" +
+	"\anowhere\x18\x06 \x01(\x03R\anowhere\x12\x18\n" +
 	"\atrouble\x18\a \x01(\tR\atrouble\"g\n" +
 	"\rServerSetting\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
