@@ -65,6 +65,7 @@ start() { # settings account port command...
     [ "$port" = 0 ] || exec setsid "$@"
     exec setsid bash -c 'until "$@"; do sleep 2; done' unit "$@" ) >> "/root/$(basename "$settings").log" 2>&1 < /dev/null &
   echo $! > "/tmp/$unit.pid"
+  until kill -0 -- "-$!" || ! kill -0 $!; do sleep 0.01; done 2>/dev/null # Before setsid, a stop would miss the unit.
   for i in $(seq 900); do
     [ "$port" = 0 ] || [ -n "$NO_WAIT" ] && break
     (exec 3<>"/dev/tcp/$(hostname -f 2>/dev/null || hostname)/$port") 2>/dev/null && return 0
