@@ -105,7 +105,7 @@ func TestADataSetOnThreeServers(t *testing.T) {
 	for _, name := range stored() {
 		check(nil, os.WriteFile(name, []byte("bad"), 0o600))
 	}
-	check(nil, s2.data.Read(t.Context(), newest(s2), func(r io.Reader) error {
+	check(nil, s2.data.Source(t.Context(), workload.NodeTree{Tree: newest(s2)}).Read(nil, func(r io.Reader) error {
 		_, err := io.CopyN(io.Discard, r, 3*fileSize)
 		return err
 	}))
@@ -115,5 +115,5 @@ func TestADataSetOnThreeServers(t *testing.T) {
 		return err
 	}))
 	check(s2.data.Sweep(t.Context(), false))
-	check(nil, s2.data.Read(t.Context(), tree, func(io.Reader) error { return nil })) // A backup may list it.
+	check(nil, s2.data.Source(t.Context(), workload.NodeTree{Tree: tree}).Read(nil, func(io.Reader) error { return nil })) // A backup may list it.
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/wait"
+	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/filetree"
 	"github.com/sluice-project/sluice/workload/pieces"
 )
@@ -155,7 +156,7 @@ func (m *maintained) lostOn(s *Server) (lost []string) {
 	for _, files := range m.stored {
 		var content bytes.Buffer
 		version, _ := v.Data.Sets["default/"+files.name].Find("")
-		err := s.data.Read(ctx, version.Tree, func(r io.Reader) error {
+		err := s.data.Source(ctx, workload.NodeTree{Tree: version.Tree}).Read(nil, func(r io.Reader) error {
 			_, err := content.ReadFrom(r)
 			return err
 		})

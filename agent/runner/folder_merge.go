@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/sluice-project/sluice/workload/filetree"
 )
@@ -31,14 +32,16 @@ func (f Folder) Recover(attempt int, ordered bool) error {
 	return nil
 }
 
-// removeDuplicates removes what an attempt's copy has, and the environments, which work only at their own paths.
+// removeDuplicates removes what an attempt's copy has, and the packages of environments, which work only at their own paths.
 func (f Folder) removeDuplicates(attempt int) {
 	_, copied := readVersions(f.copyFor(attempt))
 	inCopy := copied.ByName()
 	list, _ := f.List() // Without it, all files stay.
 	_ = f.withPacker(func(own *filetree.Packer) error {
 		for _, e := range slices.Backward(list) {
-			if twin := inCopy[e.Name]; e.Rebuilt || (twin != nil && (e.IsCopyOf(*twin) || (!e.IsFile() && e.Unchanged(*twin)))) {
+			twin := inCopy[e.Name]
+			duplicate := twin != nil && (e.IsCopyOf(*twin) || (!e.IsFile() && e.Unchanged(*twin)))
+			if duplicate || (e.Rebuilt && strings.Contains(e.Name, "/site-packages/")) {
 				own.Root.Remove(e.Name) // A directory with other files stays.
 			}
 		}

@@ -160,7 +160,6 @@ func (p *Packer) Pack(w io.Writer) error {
 	return archive.Close()
 }
 
-
 func (p *Packer) entryName(name string) string {
 	if p.top != "." {
 		name = strings.TrimPrefix(name, p.top)

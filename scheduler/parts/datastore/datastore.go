@@ -159,11 +159,6 @@ func (w *boundedWriter) Write(p []byte) (int, error) {
 	return w.to.Write(p)
 }
 
-// Read passes a tree's verified archive to use.
-func (s *Store) Read(ctx context.Context, tree workload.Tree, use func(io.Reader) error) error {
-	return pieces.Read(ctx, s.getter(tree.Dir, tree.Bucket), tree, use)
-}
-
 // list returns the pieces of a directory. It passes over every other name.
 func list(ctx context.Context, from objects, dir string) (map[pieces.Piece]bool, error) {
 	found := map[pieces.Piece]bool{}
