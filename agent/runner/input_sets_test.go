@@ -114,7 +114,7 @@ func TestANodeFetchesAndKeepsOnlyWhatHasChanged(t *testing.T) {
 	s.write("holes", mib, mib)
 	s.write("holes", 4*mib, mib)
 	s.write("empty", 0, 0)
-	s.must(s.root.Symlink("a-large", "link"))
+	s.must(s.root.Symlink("empty", "link"))
 	for i := range 100 {
 		s.write(fmt.Sprint("small/", i), 0, 64<<10)
 	}

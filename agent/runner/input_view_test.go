@@ -73,7 +73,7 @@ func TestALayerFollowsItsJob(t *testing.T) {
 	if bytes.Contains(archive.Bytes(), []byte("rows")) {
 		t.Error("got a file of the set in the job's copy, want none")
 	}
-	n.source.must(to.Receive(1, &archive, workload.DiskLimit{}))
+	n.source.must(receiveWhole(to, 1, &archive, workload.DiskLimit{}))
 	for _, job := range []workload.JobID{1, 2} {
 		if got, want := n.run(n.reader(job, "data", "cd data; echo */*")), "old/new train/cache train/rows\n"; got != want {
 			t.Errorf("job %d: got %q, want %q", job, got, want)
