@@ -2,7 +2,6 @@ package runner
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -211,13 +210,16 @@ func (f Folder) linkFiles(dir string, list filetree.List, chosen func(filetree.E
 }
 
 func link(from, to *os.Root, name string) error {
-	source, sourceErr := openDir(from, path.Dir(name))
-	defer source.Close()
-	target, targetErr := openDir(to, path.Dir(name))
-	defer target.Close()
-	if err := errors.Join(sourceErr, targetErr); err != nil {
+	source, err := openDir(from, path.Dir(name))
+	if err != nil {
 		return err
 	}
+	defer source.Close()
+	target, err := openDir(to, path.Dir(name))
+	if err != nil {
+		return err
+	}
+	defer target.Close()
 	if err := unix.Linkat(int(source.Fd()), path.Base(name), int(target.Fd()), path.Base(name), 0); err != nil {
 		return &os.PathError{Op: "link", Path: name, Err: err}
 	}
