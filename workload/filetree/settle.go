@@ -53,6 +53,8 @@ type Settler struct {
 	HeldBefore []string
 	// Began is the time for which all nodes judge their checkpoint folders.
 	Began, Now time.Time
+	// Gang says that other nodes may write their shares of a checkpoint folder.
+	Gang bool
 	// IsOpen reports whether a process writes a file.
 	IsOpen func(name string) bool
 }
@@ -160,7 +162,7 @@ func (s Settler) hasSettled(c, predecessor *save) bool {
 	switch {
 	case c.open:
 		return false
-	case predecessor == nil && c.files == 0:
+	case predecessor == nil && (c.files == 0 || (s.Gang && c.folder && s.beginsSeries(c))): // No late node could object yet.
 		return quiet >= maxQuiet
 	case predecessor == nil && c.folder:
 		return quiet >= firstQuiet
@@ -170,6 +172,12 @@ func (s Settler) hasSettled(c, predecessor *save) bool {
 		return quiet >= maxQuiet
 	}
 	return !c.folder || quiet >= minQuiet
+}
+
+// beginsSeries reports whether a numbered save has had no forerunner, not even one that the job deleted before it settled.
+func (s Settler) beginsSeries(c *save) bool {
+	series := seriesOf(c.name)
+	return series != c.name && !slices.ContainsFunc(s.HeldBefore, func(name string) bool { return name != c.name && seriesOf(name) == series })
 }
 
 // age counts a time in the future as past, as a program has set it.
@@ -206,7 +214,7 @@ func (s Settler) companions(now List, before map[string]*Entry, held map[string]
 		if is := current[e.Name]; (is != nil && !is.Deleted) || dir == nil || dir.Deleted || !dir.Mode.IsDir() {
 			continue
 		}
-		busy := saving[dir.Name] || s.age(dir.ModTime) < firstQuiet // Some trainers delete first, and then save.
+		busy := saving[dir.Name] || s.age(dir.ModTime) < maxQuiet // Some trainers delete first, and then save.
 		if frozen[dir.Name] || (busy && !replaced[seriesOf(e.Name)]) {
 			stays[e.Name] = true
 		}

@@ -94,7 +94,7 @@ func TestACopyTakesWhatHasSettled(t *testing.T) {
 		"a quick job is always saving":            {before: ten, now: twenty + "checkpoint-30/m:9:0", want: twenty},
 		"the first folder is young":               {now: twenty + "code:1:90", want: "code:1:90"},
 		"a series has another name":               {before: "gen1/m:9:700 gen1/o:9:700", now: "gen2/m:9:20", want: "gen1/m:9:700 gen1/o:9:700"},
-		"the job deletes before it saves":         {before: ten + "a.log:1:700", now: "a.log:2:1", want: ten + "a.log:2:1"},
+		"the job deletes before it saves":         {before: ten + "a.log:1:700", now: "a.log:2:40", want: ten + "a.log:2:40"},
 		"a deletion is final":                     {before: ten + "code:1:900", now: "code:1:900", want: "code:1:900"},
 		"a file is open":                          {before: "last.pt:9:700", now: "last.pt:9:300", open: "last.pt", want: "last.pt:9:700"},
 		"a shell appends to a file":               {before: "last.pt:9:700", now: "last.pt:4:20", want: "last.pt:9:700"},
@@ -112,7 +112,10 @@ func TestACopyTakesWhatHasSettled(t *testing.T) {
 }
 
 func TestAFolderMustSettleOnAllNodes(t *testing.T) {
-	s := Settler{Began: noon, Now: noon, IsOpen: func(string) bool { return false }}
+	s := Settler{Began: noon, Now: noon, Gang: true, IsOpen: func(string) bool { return false }}
+	if _, got := s.Settle(aged("step-1/m:9:30")); !got[0].Held {
+		t.Errorf("a gang's first folder after 30 s: got %+v, want it held", got)
+	}
 	_, first := s.Settle(aged("step-1/m:9:700 step-2/m:9:30"))
 	for other, want := range map[string]bool{
 		"step-1/r:9:700 step-2/r:9:30": false,
