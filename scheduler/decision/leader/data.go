@@ -43,8 +43,8 @@ func (d *Data) Due(v *state.View, now Now) (commands []state.Command) {
 	return commands
 }
 
-// dueCopies lists the jobs whose nodes can begin a copy. Ended jobs that nobody waits for come last, and else the
-// job with the oldest copy first.
+// dueCopies lists the jobs whose nodes can begin a copy, the one that has waited longest first. Among checkpoints and
+// stops, ended jobs that nobody waits for come last. The folders of running jobs follow these, as they are always due again.
 func dueCopies(v *state.View, now Now) (ids []workload.JobID) {
 	type sender struct {
 		tenant workload.TenantName
@@ -52,8 +52,9 @@ func dueCopies(v *state.View, now Now) (ids []workload.JobID) {
 	}
 	type dueCopy struct {
 		sender
-		job  workload.JobID
-		last workload.Instant
+		job     workload.JobID
+		last    workload.Instant
+		running bool
 	}
 	var due []dueCopy
 	for id, j := range v.Jobs.Refs() { // The list is sorted below.
@@ -62,10 +63,15 @@ func dueCopies(v *state.View, now Now) (ids []workload.JobID) {
 			if j.Phase.Final() && !j.Awaited {
 				last.At = now.Real
 			}
-			due = append(due, dueCopy{sender{j.Spec.Tenant, c.Parts[0].Node}, id, last.At})
+			if c.Running {
+				last.At = j.Copies.DueAt(c.Kind)
+			}
+			due = append(due, dueCopy{sender{j.Spec.Tenant, c.Parts[0].Node}, id, last.At, c.Running})
 		}
 	}
-	slices.SortFunc(due, func(a, b dueCopy) int { return cmp.Or(cmp.Compare(a.last, b.last), cmp.Compare(a.job, b.job)) })
+	slices.SortFunc(due, func(a, b dueCopy) int {
+		return cmp.Or(workload.CompareBool(a.running, b.running), cmp.Compare(a.last, b.last), cmp.Compare(a.job, b.job))
+	})
 	open := map[sender]int{}
 	for _, u := range v.Data.Uploads { // The loop only counts.
 		if u.Job != 0 {

@@ -156,16 +156,19 @@ func (s *State) DueCopy(j *Job, wall workload.Instant) (Copy, bool) {
 	if s.Data.Prefix == "" || len(j.Attempts) == 0 {
 		return Copy{}, false
 	}
+	var whole, running []Copy
 	for _, kind := range CopyKinds {
-		if !s.wantsCopy(j, kind) {
-			continue
+		if s.wantsCopy(j, kind) {
+			whole = append(whole, s.nextCopy(j, kind, wall))
+			running = append(running, s.runningCopy(j, kind, wall))
 		}
-		for _, c := range []Copy{s.nextCopy(j, kind, wall), s.runningCopy(j, kind, wall)} {
-			blocked := slices.ContainsFunc(c.Parts, func(p CopyPart) bool { return !s.canUpload(j, p.Node) })
-			if len(c.Parts) > 0 && !blocked && !j.Copies.isSettled(kind, c.CopyPoint) {
-				_, busy := s.Data.Uploads[s.Data.jobDir(j)]
-				return c, !busy
-			}
+	}
+	slices.SortStableFunc(running, func(a, b Copy) int { return cmp.Compare(j.Copies.DueAt(a.Kind), j.Copies.DueAt(b.Kind)) })
+	for _, c := range append(whole, running...) {
+		blocked := slices.ContainsFunc(c.Parts, func(p CopyPart) bool { return !s.canUpload(j, p.Node) })
+		if len(c.Parts) > 0 && !blocked && !j.Copies.isSettled(c.Kind, c.CopyPoint) {
+			_, busy := s.Data.Uploads[s.Data.jobDir(j)]
+			return c, !busy
 		}
 	}
 	return Copy{}, false

@@ -16,11 +16,19 @@ const (
 	copyRetryInterval   = time.Minute // It follows a copy that has met a save.
 )
 
+// DueAt returns the real time of a running job's next copy of a kind. The first is due at once.
+func (c *Copies) DueAt(kind workload.CopyKind) workload.Instant {
+	if c == nil {
+		return 0
+	}
+	return c.Due[kind]
+}
+
 // runningCopy describes the settled files of a running attempt. It has no parts unless it is due.
 func (s *State) runningCopy(j *Job, kind workload.CopyKind, wall workload.Instant) Copy {
 	a := j.lastStarted()
 	c := Copy{Kind: kind, CopyPoint: CopyPoint{Attempt: a.Number}, Epoch: a.Epoch, Running: true}
-	if a.Phase != workload.Running || !s.Has(FeatureFileLists) || (j.Copies != nil && wall < j.Copies.Due[kind]) {
+	if a.Phase != workload.Running || !s.Has(FeatureFileLists) || wall < j.Copies.DueAt(kind) {
 		return c
 	}
 	nodes := training.Nodes(a.Devices)
@@ -28,13 +36,13 @@ func (s *State) runningCopy(j *Job, kind workload.CopyKind, wall workload.Instan
 	if kind == workload.CopyDirectory {
 		hasFiles = len(nodes) == 1 && s.canSendDir(j, nodes[0]) && !s.SharesDir(nodes[0], j.Spec.Checkpoint.Dir)
 	}
-	if hasFiles && s.listFiles(nodes) {
+	if hasFiles && s.agentsListFiles(nodes) {
 		c.Parts = partsOf(nodes)
 	}
 	return c
 }
 
-func (s *State) listFiles(nodes []workload.NodeID) bool {
+func (s *State) agentsListFiles(nodes []workload.NodeID) bool {
 	return !slices.ContainsFunc(nodes, func(n workload.NodeID) bool { return !s.Nodes.At(n).Agent.Has(FeatureFileLists) })
 }
 
@@ -72,10 +80,15 @@ func (s *State) afterRunningCopy(j *Job, u Upload) *Copies {
 	return next
 }
 
-// WhyUnsafe says why none of an open job's files would outlive its nodes. It is empty if some would, or if the job has none.
+// WhyUnsafe says why none of a job's files would outlive its nodes. It is empty if some would, if the job has none, and
+// for an ended job that expects no copy.
 func (s *State) WhyUnsafe(j *Job) string {
 	a := j.lastStarted()
-	if j.Phase.Final() || a.Number == 0 || j.Blank || j.Spec.Replica != nil || len(j.FileHolders()) == 0 || j.Copies.trees() != nil {
+	expectsCopy := j.Folder && s.wantsCopy(j, workload.CopyFolder) && !j.Copies.isSettled(workload.CopyFolder, CopyPoint{Attempt: a.Number})
+	if j.Phase.Final() && !expectsCopy {
+		return ""
+	}
+	if a.Number == 0 || j.Blank || j.Spec.Replica != nil || len(j.FileHolders()) == 0 || j.Copies.trees() != nil {
 		return ""
 	}
 	switch nodes := training.Nodes(a.Devices); {
@@ -85,7 +98,7 @@ func (s *State) WhyUnsafe(j *Job) string {
 		return "the cluster has no bucket"
 	case s.Data.Fault != "":
 		return "the bucket is failing"
-	case !s.Has(FeatureFileLists) || !s.listFiles(nodes):
+	case !s.Has(FeatureFileLists) || !s.agentsListFiles(nodes):
 		return "copies of a running job need upgraded servers and agents"
 	}
 	u := s.Data.Uploads[s.Data.jobDir(j)]

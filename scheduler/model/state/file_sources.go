@@ -67,13 +67,17 @@ func (s *State) inheritedCopies(spec workload.Spec, earlier *Job) *Copies {
 	if !s.Has(FeatureFileLists) || !s.onlyInStore(earlier) {
 		return nil
 	}
+	_, hasDir := earlier.CurrentCopy(workload.CopyDirectory)
+	_, hasStep := earlier.CurrentCopy(workload.CopyCheckpoint)
+	lacksSaves := len(s.localSavers(earlier)) > 0 && !hasDir && !hasStep
 	copies := &Copies{}
 	for _, kind := range CopyKinds {
 		c, current := earlier.CurrentCopy(kind)
 		if len(c.Parts) == 0 || (kind == workload.CopyFolder && !s.keepsFolder(spec)) {
 			continue
 		}
-		c.Attempt, c.Running = 0, kind == workload.CopyFolder && !current
+		c.Attempt = 0
+		c.Running = kind == workload.CopyFolder && (!current || lacksSaves) // The start then reports a loss.
 		copies.Safe = withEntry(copies.Safe, kind, c)
 		copies.Lost = []workload.NodeID{c.Parts[0].Node}
 		copies.Resumes = copies.Resumes || kind != workload.CopyFolder
@@ -91,8 +95,8 @@ func (j *Job) inherit(in *Inheritance) {
 		return
 	}
 	j.Inherits, j.Copies = nil, in.copies
-	if folder, has := in.copies.Of(workload.CopyFolder); has {
-		j.FolderNodes = make([]workload.NodeID, len(folder.Parts))
+	if folder, has := in.copies.Of(workload.CopyFolder); has || j.Folder { // The start reports a missing folder too.
+		j.FolderNodes = make([]workload.NodeID, max(len(folder.Parts), 1))
 	}
 }
 
