@@ -53,3 +53,11 @@ func TestARunningGangGetsWholeCopiesOnly(t *testing.T) {
 		t.Errorf("a job that goes on from it: got %+v, want step-2 with its own code, and a word of the loss", course.Restore)
 	}
 }
+
+func TestAnUpgradedClusterJoinsFoldersOnlyByTheKey(t *testing.T) {
+	s := stateWithBucketAt(Version14)
+	expect.NoError(t, s.Apply(s.Index+1, Command{Raise: &SchemaRaised{To: Version15, Keep: true}}).Err())
+	for files, want := range map[string]bool{"": false, workload.FilesShared: true} {
+		expect.Equal(t, "joins with files: "+files, s.JoinsFolders(&Job{Folder: true, Spec: workload.Spec{Gang: workload.Gang{Files: files}}}), want)
+	}
+}
