@@ -1,5 +1,7 @@
 package workload
 
+import "cmp"
+
 // MaxSaveStates bounds what one node reports with its part of a copy.
 const MaxSaveStates = 16
 
@@ -19,8 +21,8 @@ func (s SaveState) IsAheadOf(other SaveState) bool {
 	if s.Held || s.Series != other.Series {
 		return false
 	}
-	if other.Held {
-		return s.Path == other.Path
+	if other.Held { // A part also has the folders before its newest, whose numbers are lower.
+		return cmp.Or(cmp.Compare(len(s.Path), len(other.Path)), cmp.Compare(s.Path, other.Path)) >= 0
 	}
 	return s.Recent && s.Path != other.Path
 }

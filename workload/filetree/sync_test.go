@@ -121,6 +121,8 @@ func TestAFolderMustSettleOnAllNodes(t *testing.T) {
 		"step-1/r:9:700 step-2/r:9:30": false,
 		"step-1/r:9:700 step-2/r:3:30": true,
 		"step-1/r:9:700":               true,
+		"step-1/r:9:40":                true,
+		"step-2/r:9:30 step-10/r:3:1":  false,
 		"code:1:700":                   false,
 	} {
 		_, states := s.Settle(aged(other))
