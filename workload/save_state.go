@@ -1,6 +1,9 @@
 package workload
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+)
 
 // MaxSaveStates bounds what one node reports with its part of a copy.
 const MaxSaveStates = 16
@@ -14,10 +17,17 @@ type SaveState struct {
 	Held bool `json:"held,omitempty"`
 	// Recent says that another node may not have begun its share of the folder yet.
 	Recent bool `json:"recent,omitempty"`
+	// First says that it is recent and has no predecessor, so a late node knows nothing of the series yet.
+	First bool `json:"first,omitempty"`
 }
 
 // IsAheadOf reports whether a node has copied a checkpoint folder that has not settled on another node.
-func (s SaveState) IsAheadOf(other SaveState) bool {
+func (s SaveState) IsAheadOf(other []SaveState) bool {
+	unknown := !slices.ContainsFunc(other, func(o SaveState) bool { return o.Series == s.Series })
+	return (s.First && unknown) || slices.ContainsFunc(other, s.contradicts)
+}
+
+func (s SaveState) contradicts(other SaveState) bool {
 	if s.Held || s.Series != other.Series {
 		return false
 	}

@@ -79,9 +79,9 @@ func (c *Copier) pack(w io.Writer, packer *filetree.Packer, listFiles func() (fi
 }
 
 func (c *Copier) settler(packer *filetree.Packer, before filetree.List) filetree.Settler {
-	s := filetree.Settler{Before: before, HeldBefore: c.Order.Held, Now: c.Now(), Gang: c.Order.Began != 0}
+	s := filetree.Settler{Before: before, HeldBefore: c.Order.Held, Now: c.Now()}
 	s.Began = s.Now
-	if began := time.UnixMilli(int64(c.Order.Began)); s.Gang && began.Before(s.Now) {
+	if began := time.UnixMilli(int64(c.Order.Began)); c.Order.Began != 0 && began.Before(s.Now) {
 		s.Began = began
 	}
 	s.IsOpen = func(name string) bool {

@@ -1216,6 +1216,7 @@ type SaveState struct {
 	Series        string                 `protobuf:"bytes,2,opt,name=series,proto3" json:"series,omitempty"`  // the path without the numbers in its last name
 	Held          bool                   `protobuf:"varint,3,opt,name=held,proto3" json:"held,omitempty"`     // the job still writes it; otherwise it is the newest folder of its series
 	Recent        bool                   `protobuf:"varint,4,opt,name=recent,proto3" json:"recent,omitempty"` // it changed in the last minute
+	First         bool                   `protobuf:"varint,5,opt,name=first,proto3" json:"first,omitempty"`   // it is recent, and has no predecessor
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1274,6 +1275,13 @@ func (x *SaveState) GetHeld() bool {
 func (x *SaveState) GetRecent() bool {
 	if x != nil {
 		return x.Recent
+	}
+	return false
+}
+
+func (x *SaveState) GetFirst() bool {
+	if x != nil {
+		return x.First
 	}
 	return false
 }
@@ -1629,12 +1637,13 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"\bmanifest\x18\x03 \x01(\tR\bmanifest\x12\x12\n" +
 	"\x04step\x18\x04 \x01(\x03R\x04step\x12\x12\n" +
 	"\x04path\x18\x05 \x01(\tR\x04path\x12*\n" +
-	"\x05saves\x18\x10 \x03(\v2\x14.sluice.v1.SaveStateR\x05saves\"c\n" +
+	"\x05saves\x18\x10 \x03(\v2\x14.sluice.v1.SaveStateR\x05saves\"y\n" +
 	"\tSaveState\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x16\n" +
 	"\x06series\x18\x02 \x01(\tR\x06series\x12\x12\n" +
 	"\x04held\x18\x03 \x01(\bR\x04held\x12\x16\n" +
-	"\x06recent\x18\x04 \x01(\bR\x06recent\"^\n" +
+	"\x06recent\x18\x04 \x01(\bR\x06recent\x12\x14\n" +
+	"\x05first\x18\x05 \x01(\bR\x05first\"^\n" +
 	"\x12ReportCacheRequest\x12\x16\n" +
 	"\x06cached\x18\x01 \x03(\tR\x06cached\x120\n" +
 	"\x06faults\x18\x02 \x03(\v2\x18.sluice.v1.TransferFaultR\x06faults\"g\n" +

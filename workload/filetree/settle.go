@@ -53,8 +53,6 @@ type Settler struct {
 	HeldBefore []string
 	// Began is the time for which all nodes judge their checkpoint folders.
 	Began, Now time.Time
-	// Gang says that other nodes may write their shares of a checkpoint folder.
-	Gang bool
 	// IsOpen reports whether a process writes a file.
 	IsOpen func(name string) bool
 }
@@ -67,7 +65,8 @@ func (s Settler) Settle(now List) (List, []workload.SaveState) {
 		return (was == nil || !e.Unchanged(*was)) && s.IsOpen(e.Name)
 	}
 	saves := listSaves(now, folders, isOpen)
-	held := s.unsettled(saves, listSaves(s.Before, folders, func(Entry) bool { return false }))
+	closed := func(Entry) bool { return false }
+	held := s.unsettled(saves, listSaves(s.Before, folders, closed))
 	stays := s.companions(now, before, held)
 	maps.Copy(stays, held)
 	next := slices.DeleteFunc(slices.Clone(now), func(e Entry) bool { return within(e.Name, stays) })
@@ -77,7 +76,7 @@ func (s Settler) Settle(now List) (List, []workload.SaveState) {
 		}
 	}
 	next.sort()
-	return next, s.describe(saves, held)
+	return next, s.describe(saves, listSaves(next, folders, closed), held)
 }
 
 // checkpointFolders finds them by their usual names, or as a series of folders without subfolders.
@@ -162,7 +161,7 @@ func (s Settler) hasSettled(c, predecessor *save) bool {
 	switch {
 	case c.open:
 		return false
-	case predecessor == nil && (c.files == 0 || (s.Gang && c.folder && s.beginsSeries(c))): // No late node could object yet.
+	case predecessor == nil && c.files == 0:
 		return quiet >= maxQuiet
 	case predecessor == nil && c.folder:
 		return quiet >= firstQuiet
@@ -177,7 +176,9 @@ func (s Settler) hasSettled(c, predecessor *save) bool {
 // beginsSeries reports whether a numbered save has had no forerunner, not even one that the job deleted before it settled.
 func (s Settler) beginsSeries(c *save) bool {
 	series := seriesOf(c.name)
-	return series != c.name && !slices.ContainsFunc(s.HeldBefore, func(name string) bool { return name != c.name && seriesOf(name) == series })
+	precedes := func(name string) bool { return name != c.name && seriesOf(name) == series }
+	copied := slices.ContainsFunc(s.Before, func(e Entry) bool { return e.Mode.IsDir() && precedes(e.Name) })
+	return series != c.name && !copied && !slices.ContainsFunc(s.HeldBefore, precedes)
 }
 
 // age counts a time in the future as past, as a program has set it.
@@ -222,22 +223,34 @@ func (s Settler) companions(now List, before map[string]*Entry, held map[string]
 	return stays
 }
 
-// describe lists the newest saves that were held back, and the newest copied folder of each series.
-func (s Settler) describe(saves []*save, held map[string]bool) (states []workload.SaveState) {
-	described := map[string]bool{}
-	for _, folders := range []bool{true, false} { // Other nodes depend on the folders.
-		for _, c := range slices.Backward(saves) {
-			matters := held[c.name] || (c.folder && c.files > 0)
-			if c.folder != folders || !matters || len(states) == workload.MaxSaveStates {
-				continue
-			}
-			state := workload.SaveState{Path: c.name, Series: seriesOf(c.name), Held: held[c.name]}
-			state.Recent = s.age(c.changed)-s.Now.Sub(s.Began) < maxQuiet
-			if state.Held || !described[state.Series] {
-				states = append(states, state)
-				described[state.Series] = described[state.Series] || !state.Held
-			}
+// describe lists the newest copied folder of each series, and then the saves that were held back, the newest first.
+func (s Settler) describe(saves, copied []*save, held map[string]bool) (states []workload.SaveState) {
+	var heldFolders, heldFiles []workload.SaveState
+	newest := map[string]workload.SaveState{}
+	for _, c := range copied {
+		if c.folder && c.files > 0 {
+			recent := s.age(c.changed)-s.Now.Sub(s.Began) < maxQuiet
+			state := workload.SaveState{Path: c.name, Series: seriesOf(c.name), Recent: recent}
+			state.First = recent && newest[state.Series].Path == "" && s.beginsSeries(c)
+			newest[state.Series] = state
 		}
 	}
-	return states
+	for _, c := range slices.Backward(saves) {
+		if !held[c.name] {
+			continue
+		}
+		state := workload.SaveState{Path: c.name, Series: seriesOf(c.name), Held: true}
+		if !c.folder {
+			heldFiles = append(heldFiles, state)
+			continue
+		}
+		heldFolders = append(heldFolders, state)
+		// All nodes must have the same predecessor. Without a path, the state says that this one has none.
+		newest[state.Series] = workload.SaveState{Path: newest[state.Series].Path, Series: state.Series, Recent: true}
+	}
+	states = slices.SortedFunc(maps.Values(newest), func(a, b workload.SaveState) int {
+		return cmp.Or(workload.CompareBool(b.Recent, a.Recent), cmp.Compare(a.Series, b.Series))
+	})
+	states = slices.Concat(states[:min(len(states), workload.MaxSaveStates/2)], heldFolders, heldFiles)
+	return states[:min(len(states), workload.MaxSaveStates)]
 }

@@ -112,21 +112,25 @@ func TestACopyTakesWhatHasSettled(t *testing.T) {
 }
 
 func TestAFolderMustSettleOnAllNodes(t *testing.T) {
-	s := Settler{Began: noon, Now: noon, Gang: true, IsOpen: func(string) bool { return false }}
-	if _, got := s.Settle(aged("step-1/m:9:30")); !got[0].Held {
-		t.Errorf("a gang's first folder after 30 s: got %+v, want it held", got)
+	s := Settler{Began: noon, Now: noon, IsOpen: func(string) bool { return false }}
+	if _, got := s.Settle(aged("step-1/m:9:30")); !got[0].IsAheadOf(nil) || got[0].IsAheadOf(got) {
+		t.Errorf("the first folder after 30 s: got %+v, want it copied only if all nodes have it", got)
+	}
+	_, rotated := s.Settle(aged("step-2/m:9:5"))
+	if _, other := s.Settle(aged("step-1/r:9:700")); !rotated[0].IsAheadOf(other) {
+		t.Errorf("got an agreement of %+v and %+v, want none, as one node has deleted its share of step-1", rotated, other)
 	}
 	_, first := s.Settle(aged("step-1/m:9:700 step-2/m:9:30"))
 	for other, want := range map[string]bool{
 		"step-1/r:9:700 step-2/r:9:30": false,
 		"step-1/r:9:700 step-2/r:3:30": true,
 		"step-1/r:9:700":               true,
-		"step-1/r:9:40":                true,
+		"step-1/r:9:4":                 true,
 		"step-2/r:9:30 step-10/r:3:1":  false,
 		"code:1:700":                   false,
 	} {
 		_, states := s.Settle(aged(other))
-		if got := slices.ContainsFunc(states, first[0].IsAheadOf); got != want {
+		if got := first[0].IsAheadOf(states); got != want {
 			t.Errorf("ahead of %s: got %t, want %t", other, got, want)
 		}
 	}

@@ -40,7 +40,7 @@ func (fm *Manager) uploadCopy(ctx context.Context, order workload.CopyOrder) err
 		})
 		for _, s := range copier.Saves {
 			path, series := strings.ToValidUTF8(s.Path, "?"), strings.ToValidUTF8(s.Series, "?")
-			done.Saves = append(done.Saves, &pb.SaveState{Path: path, Series: series, Held: s.Held, Recent: s.Recent})
+			done.Saves = append(done.Saves, &pb.SaveState{Path: path, Series: series, Held: s.Held, Recent: s.Recent, First: s.First})
 		}
 		if errors.Is(err, runner.ErrStepGone) || errors.Is(err, runner.ErrFolderGone) || errors.Is(err, runner.ErrUnsettled) {
 			if !order.Running || errors.Is(err, runner.ErrUnsettled) { // Most jobs leave their checkpoint directory empty.

@@ -58,15 +58,17 @@ func (p CopyPart) Held() (paths []string) {
 
 // isTorn reports whether a part has a checkpoint folder that had not settled on another node.
 func (c Copy) isTorn() bool {
-	var saves []workload.SaveState // Most parts say the same.
-	for _, p := range c.Parts {
-		for _, save := range p.Saves {
-			if !slices.Contains(saves, save) {
-				saves = append(saves, save)
+	agree := func(a, b CopyPart) bool { return slices.Equal(a.Saves, b.Saves) }
+	parts := slices.CompactFunc(slices.Clone(c.Parts), agree) // Most parts say the same.
+	for _, p := range parts {
+		for _, other := range parts {
+			isAhead := func(s workload.SaveState) bool { return s.IsAheadOf(other.Saves) }
+			if !agree(p, other) && slices.ContainsFunc(p.Saves, isAhead) {
+				return true
 			}
 		}
 	}
-	return slices.ContainsFunc(saves, func(s workload.SaveState) bool { return slices.ContainsFunc(saves, s.IsAheadOf) })
+	return false
 }
 
 // afterRunningCopy returns the record that follows a try. No copy of an earlier attempt is due any more.

@@ -23,7 +23,7 @@ func saveStatesOf(u state.Upload, req *sluicev1.FinishUploadRequest) (states []w
 			break
 		}
 		path, series := part.Clip(s.GetPath()), part.Clip(s.GetSeries())
-		states = append(states, workload.SaveState{Path: path, Series: series, Held: s.GetHeld(), Recent: s.GetRecent()})
+		states = append(states, workload.SaveState{Path: path, Series: series, Held: s.GetHeld(), Recent: s.GetRecent(), First: s.GetFirst()})
 	}
 	return states
 }
