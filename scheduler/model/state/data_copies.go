@@ -252,7 +252,7 @@ func (s *State) overtaken(u Upload) bool {
 	}
 	wentOn := j.lastStarted().Number > u.Copy.Attempt
 	if u.Copy.Running {
-		return wentOn || j.lastStarted().Phase != workload.Running
+		return wentOn || j.lastStarted().Phase != workload.Running || s.blocksCheckpoint(j, u)
 	}
 	return slices.ContainsFunc(u.Copy.Parts, func(p CopyPart) bool {
 		rewrites := func(a Attempt) bool { return a.Number > u.Copy.Attempt && a.StartedOn(p.Node) }

@@ -103,11 +103,20 @@ func (s *State) WhyUnsafe(j *Job) string {
 	case !s.Has(FeatureFileLists) || !s.agentsListFiles(nodes):
 		return "copies of a running job need upgraded servers and agents"
 	}
-	u := s.Data.Uploads[s.Data.jobDir(j)]
+	return cmp.Or(s.Data.faultOf(s.Data.Uploads[s.Data.jobDir(j)]), "no copy has reached the bucket yet")
+}
+
+// faultOf says why some node cannot send its part, or is empty.
+func (d *Data) faultOf(u Upload) (fault string) {
 	for _, p := range u.Copy.Parts {
-		if fault := s.Data.FaultOn(p.Node, u.TreeID); fault != "" {
-			return fault
-		}
+		fault = cmp.Or(fault, d.FaultOn(p.Node, u.TreeID))
 	}
-	return "no copy has reached the bucket yet"
+	return fault
+}
+
+// blocksCheckpoint reports whether a failing upload keeps a reported checkpoint from its copy. A job has one upload at a
+// time, and the checkpoint may fit a share that the folder exceeds.
+func (s *State) blocksCheckpoint(j *Job, u Upload) bool {
+	c := s.nextCheckpointCopy(j, s.Wall)
+	return s.Data.faultOf(u) != "" && len(c.Parts) > 0 && !j.Copies.isSettled(c.Kind, c.CopyPoint)
 }

@@ -61,3 +61,27 @@ func TestAnUpgradedClusterJoinsFoldersOnlyByTheKey(t *testing.T) {
 		expect.Equal(t, "joins with files: "+files, s.JoinsFolders(&Job{Folder: true, Spec: workload.Spec{Gang: workload.Gang{Files: files}}}), want)
 	}
 }
+
+func TestAFailingCopyOfTheFolderGivesWayToACheckpoint(t *testing.T) {
+	s := stateWithBucket()
+	s.Wall = s.Wall.Add(time.Hour)
+	s.putNode(Node{ID: "a"})
+	attempt := Attempt{Number: 1, Epoch: 7, Phase: workload.Running, Started: 1, Devices: []workload.DeviceID{"a/0"}, Up: []bool{true}}
+	j := Job{ID: 1, Phase: workload.Active, Folder: true, Attempts: []Attempt{attempt}}
+	j.Spec = workload.Spec{Tenant: "default", Checkpoint: workload.Checkpoint{Dir: "c/{job}"}}
+	s.putJob(j)
+	upload := func() Upload {
+		s.Index++
+		s.expireData()
+		s.openCopies([]workload.JobID{1})
+		return s.Data.Uploads[s.Data.jobDir(&j)]
+	}
+	first := upload()
+	attempt.Saves = []Save{{Node: "a", Step: 5, Path: "x"}}
+	j.Attempts = []Attempt{attempt}
+	s.putJob(j)
+	expect.Equal(t, "the upload while it works", upload().Copy.Kind, workload.CopyFolder)
+	s.recordCache(CacheReported{"a", workload.CacheReport{Faults: []workload.TransferFault{{Dir: first.Dir, Upload: first.Upload, Text: "no room"}}}})
+	expect.Equal(t, "why nothing is safe", s.WhyUnsafe(&j), "no room")
+	expect.Equal(t, "the upload once it has failed", upload().Copy.Kind, workload.CopyCheckpoint)
+}
