@@ -98,7 +98,8 @@ func (u *Union) writeApart(node string, h *tar.Header, content io.Reader) error 
 			return err
 		}
 	}
-	if target := path.Join(path.Dir(h.Name), h.Linkname); h.Typeflag == tar.TypeSymlink && !path.IsAbs(h.Linkname) {
+	if h.Typeflag == tar.TypeSymlink && !path.IsAbs(h.Linkname) {
+		target := path.Join(path.Dir(h.Name), h.Linkname)
 		h.Linkname = strings.Repeat("../", strings.Count(below, "/")) + strings.TrimPrefix(target, u.top+"/")
 	}
 	h.Name = path.Join(u.top, below)

@@ -7,7 +7,7 @@ import (
 
 var (
 	dataBytesDesc   = newDesc("data_store_bytes", "Data sets, results and unfinished uploads in this server's folder.")
-	dataRoomDesc    = newDesc("data_store_room_bytes", "What this server's folder of the store can take without a deletion.")
+	dataRoomDesc    = newDesc("data_store_room_bytes", "Bytes that this server's folder of the store can take without a deletion.")
 	dataTenantDesc  = newDesc("data_store_tenant_bytes", "A tenant's sets, or its jobs' copies, on the servers or in the bucket.", "tenant", "kind")
 	dataFailingDesc = newDesc("data_store_failing", "1 while the store takes or deletes no files.")
 	etcdSizeDesc    = newDesc("etcd_size_bytes", "Size of the database of this server's embedded etcd.")
