@@ -27,7 +27,7 @@ func (d *Draws) ObserveStarts(v *state.View, now workload.Instant, sample Sample
 			continue
 		}
 		id := device.ID
-		if awaitsJobDraw(device, now) {
+		if awaitsJobDraw(device, now) || d.hasOnlyFirstSample(device) {
 			if drew, ok := d.usageOf(device).observeJobStart(v, device, now, freshSample(sample, id)); ok {
 				changed = append(changed, drew)
 			}
@@ -86,14 +86,30 @@ func awaitsJobDraw(d *state.Device, now workload.Instant) bool {
 	return !d.Sim && d.Use.Kind == workload.Training && d.Draw == 0 && now.Sub(d.Since) < settleTime+DrawsEvery
 }
 
+// hasOnlyFirstSample reports whether a job's booked draw is still the one sample of observeJobStart.
+func (d *Draws) hasOnlyFirstSample(device *state.Device) bool {
+	if device.Use.Kind != workload.Training || device.Draw == 0 {
+		return false
+	}
+	u := d.devices[device.ID]
+	return u != nil && u.since == device.Since && u.watts.rough > 1
+}
+
 // observeJobStart books a job's first sample if it is far below the rated draw, which is often just the card's limit.
-// A higher draw waits for a mean, as it may stop other work under a cap.
+// A higher draw waits for a mean, as it may stop other work under a cap. Until then it restores the rated draw, because
+// the low sample may date from before the start.
 func (u *usage) observeJobStart(v *state.View, d *state.Device, now workload.Instant, s workload.Sample) (state.DeviceDrew, bool) {
-	if !measurable(d, now) || s.Watts <= 0 || 4*v.Rate(v.Policy, d).AtMeter(s.Watts) > 3*d.Work.Watts {
+	if !measurable(d, now) || s.Watts <= 0 {
 		return state.DeviceDrew{}, false
 	}
-	drew := state.DeviceDrew{Device: d.ID, Since: d.Since, Watts: u.watts.followWatts(s.Watts, 0), NodeWatts: d.NodeWatts}
-	return drew, drew.Watts > 0
+	drew := state.DeviceDrew{Device: d.ID, Since: d.Since, Watts: d.Draw, NodeWatts: d.NodeWatts}
+	switch low := 4*v.Rate(v.Policy, d).AtMeter(s.Watts) <= 3*d.Work.Watts; {
+	case low && d.Draw == 0:
+		drew.Watts = u.watts.followWatts(s.Watts, 0)
+	case !low && d.Draw > 0 && differs(s.Watts, d.Draw, jump):
+		drew.Watts, u.watts = 0, tracker{}
+	}
+	return drew, drew.Watts != d.Draw
 }
 
 // confirmsEstimate reports whether a sample between two uses would change the books by a watt at most. Such a sample

@@ -1,0 +1,49 @@
+package faultsim
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// newBookedGPU returns a scenario in which one real GPU mines, and tapes record the truth for its books.
+func newBookedGPU(t *testing.T) (served, *machine) {
+	s := served{scenario: newScenario(t, 1)}
+	s.write(realMiners)
+	m := s.addNode("n1", s.north("cap: 1MW"), "", g1).machines[0]
+	s.start()
+	s.recordTapes()
+	s.playFor(2 * time.Minute)
+	return s, m
+}
+
+// playUntilTrue plays in steps that are shorter than a commit, for a minute at most.
+func (s scenario) playUntilTrue(what string, holds func() bool) {
+	s.t.Helper()
+	for end := s.now + time.Minute; !holds(); s.playFor(500 * time.Microsecond) {
+		if s.now > end {
+			s.t.Fatalf("got a minute without it, want %s", what)
+		}
+	}
+}
+
+func TestASampleFromBeforeAJobsStartLeavesTheBooksWithTheNextOne(t *testing.T) {
+	s, m := newBookedGPU(t)
+	s.order("off", &config.Override{Use: config.OverridePark, Scope: &config.Scope{Node: "n1"}, Reason: "a test"})
+	s.playFor(time.Minute)
+	s.order("off", nil)
+	s.submitEndless(1, payingBid)
+	s.playUntilTrue("a running job", func() bool { return m.record().Use.Kind == workload.Training })
+	m.n.link.stalled = s.now + 8*time.Second
+	s.playUntilTrue("the idle draw in the books", func() bool { return m.record().Draw > 0 && float64(m.record().Draw) < 2*m.idle })
+	s.playFor(8 * time.Second)
+	if got := float64(s.state.Book.Open.Of(m.device.ID).Watts); got < 0.9*m.train {
+		t.Errorf("got %.0f W in the books, want about %.0f W", got, m.train)
+	}
+	s.playFor(time.Minute)
+	s.advanceBooks()
+	s.checkDeviceBooks(m)
+	s.check()
+}
