@@ -133,6 +133,9 @@ func (w *world) checkJob(was, now state.Job, steered bool) {
 	if len(now.Spec.After) > 0 { // A person may have requeued the job that it follows.
 		allowed[workload.Active] = append(allowed[workload.Active], workload.Waiting)
 	}
+	if now.Changes > was.Changes && w.followsOpenJob(now) { // An update checks the dependencies again.
+		allowed[workload.Queued] = append(allowed[workload.Queued], workload.Waiting)
+	}
 	requeued := was.Phase.Final() && steered
 	if was.Phase != now.Phase && !requeued && !slices.Contains(allowed[was.Phase], now.Phase) {
 		w.fail(rulePhases, "job %d goes from %s to %s", now.ID, was.Phase, now.Phase)
@@ -155,6 +158,14 @@ func (w *world) checkJob(was, now state.Job, steered bool) {
 			w.fail(rulePhases, "job %d has a newer attempt while %d is %s", now.ID, a.Number, a.Phase)
 		}
 	}
+}
+
+// followsOpenJob reports whether one of a job's predecessors has yet to end.
+func (w *world) followsOpenJob(j state.Job) bool {
+	return slices.ContainsFunc(j.Spec.After, func(after workload.After) bool {
+		id, err := w.state.FindJob(after.Job)
+		return err == nil && !w.state.Jobs.At(id).Phase.Final()
+	})
 }
 
 // checkQueued holds when a job that waited on others may start: nothing of those is left
