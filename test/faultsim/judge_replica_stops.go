@@ -67,12 +67,25 @@ func (w *world) checkReplicaStop(p *proc) {
 func (w *world) takesSuccessor(n *node, j *state.Job) bool {
 	gpus, free := j.Spec.Gang.GPUs, 0
 	for _, m := range n.machines {
-		if m.kind == workload.GPU && m.sound() && !m.parkedByOrder() && m.record().Assigned.Job == 0 {
+		backsOff := m.record().NotBefore > w.wall() // Sluice cannot know yet that its starts would succeed again.
+		if m.kind == workload.GPU && m.sound() && !backsOff && !m.parkedByOrder() && m.record().Assigned.Job == 0 {
 			free++
 		}
 	}
 	if limit, limited := w.quotas[j.Spec.Tenant]; limited && w.gpusOf(j.Spec.Tenant)+gpus > limit {
 		return false
 	}
-	return free >= gpus && n.site.peakPrice == 0 && w.keepsPromise(j, n) && !w.lacksPower(n, float64(gpus)*n.machines[0].train)
+	watts := float64(gpus)*n.machines[0].train + w.grantedWatts(n)
+	return free >= gpus && n.site.peakPrice == 0 && w.keepsPromise(j, n) && !w.lacksPower(n, watts)
+}
+
+// grantedWatts returns what jobs will add under a node's caps, on the idle GPUs that they have just been given.
+func (w *world) grantedWatts(n *node) (watts float64) {
+	for _, m := range w.machines() {
+		sharesCap := slices.ContainsFunc(w.limits, func(l *limit) bool { return l.caps() && l.covers(n) && l.covers(m.n) })
+		if sharesCap && m.record().Assigned.Job != 0 && !m.busy() && !m.awaitsGangTurn() {
+			watts += m.train - m.idle
+		}
+	}
+	return watts
 }

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -92,6 +93,9 @@ func (r *Round) relocateReplicas(solver solver) *Round {
 	if found := r.relocationsOf(r.preempted(), solver); len(found) > 0 {
 		return r.deferStops(found, solver)
 	}
+	if found := r.relocationsToLoading(); len(found) > 0 {
+		return r.deferStops(found, solver)
+	}
 	if len(b.relocations.replicas) > 0 {
 		return r
 	}
@@ -128,6 +132,40 @@ func (r *Round) relocationsOf(stopped []workload.JobID, solver solver) (found []
 		}
 	}
 	return found
+}
+
+// relocationsToLoading returns the stopped replicas that their services need for the minimum until others have loaded.
+// An attempt waits only once in this way, as replicas that never get ready would otherwise keep a job out for ever.
+func (r *Round) relocationsToLoading() (found []state.Relocation) {
+	b := r.Board
+	for _, id := range r.preempted() {
+		j, a, _ := b.attempt(id)
+		if !b.canRelocate(j) || a.Relocation != nil {
+			continue
+		}
+		service := b.View.Services[j.Spec.Service()]
+		if ready, loadsOn := r.remainingReplicas(service); ready < service.Spec.Replicas.Min && loadsOn != "" {
+			attempt := workload.AttemptID{Job: id, Attempt: a.Number}
+			found = append(found, state.Relocation{AttemptID: attempt, To: loadsOn, For: r.takersOf(*a)})
+		}
+	}
+	return found
+}
+
+// remainingReplicas counts the ready replicas that the round leaves a service, and names a node on which another loads.
+func (r *Round) remainingReplicas(service state.Service) (ready int, loadsOn workload.NodeID) {
+	v := r.Board.View
+	for _, j := range v.Replicas(service) {
+		a, _ := j.Current()
+		switch {
+		case r.Stops(j.ID):
+		case v.Ready(j):
+			ready++
+		case needed(&j) && (j.Phase == workload.Queued || a.Readiness.Startup == 0):
+			loadsOn = cmp.Or(loadsOn, r.nodeOf(j.ID))
+		}
+	}
+	return ready, loadsOn
 }
 
 // takersOf lists the jobs that the round starts on an attempt's devices. If there are none, the starts at its site may

@@ -61,6 +61,11 @@ func (s *State) Relocating(j *Job, wall workload.Instant) *RelocationRecord {
 	if wall < r.Began.Add(SuccessorTimeout) || slices.ContainsFunc(s.Successors(j.Spec.Service(), r), isDue) {
 		return r
 	}
+	for _, other := range s.Replicas(s.Services[j.Spec.Service()]) { // A replica that was loading there already counts too.
+		if next, _ := other.Current(); other.Phase == workload.Active && next.Devices[0].Node() == r.To && isDue(next) {
+			return r
+		}
+	}
 	return nil
 }
 
