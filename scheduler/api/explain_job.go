@@ -91,6 +91,10 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 		m.Verdict += " No job starts while the cluster is frozen."
 	}
 	steps := jobSteps(v, j, x)
+	if never := o.capacity.whyNeverFits(v, j, x.Reasons[0]); never != nil {
+		m.Verdict += " It cannot start in this fleet: " + never.Text + "."
+		steps = slices.Insert(steps, 0, nextstep.Step{Text: never.Next})
+	}
 	if lost, is := o.silence(v, j); is {
 		m.Verdict += lost.sentence(wall)
 		m.Reasons = slices.Insert(m.Reasons, 0, reason(lost.reason(), currency))

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/explain"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
@@ -73,6 +74,9 @@ func jobSteps(v *state.View, j state.Job, x explain.JobExplanation) (steps []nex
 	readLog := nextstep.ShowLog.On(id).Saying("read its output")
 	switch j.Phase {
 	case workload.Queued:
+		if awaitsData(x) && planner.FetchesInputs(v, &j) {
+			return append(startSteps(v, j, x), nextstep.ShowJob.On(id).Saying("wait until its data has arrived"))
+		}
 		steps = append(startSteps(v, j, x), nextstep.CancelJob.On(id).Saying("cancel it"))
 	case workload.Waiting:
 		for _, after := range j.Spec.After {
@@ -94,6 +98,11 @@ func jobSteps(v *state.View, j state.Job, x explain.JobExplanation) (steps []nex
 		}
 	}
 	return steps
+}
+
+// awaitsData reports whether a job waits for its data, and not for a price or for room.
+func awaitsData(x explain.JobExplanation) bool {
+	return len(x.Reasons) > 0 && x.Reasons[0].Text(workload.FigData) != ""
 }
 
 func releaseStep(j state.Job) nextstep.Step {

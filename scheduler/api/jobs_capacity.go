@@ -84,3 +84,12 @@ func (c *capacity) resolvePart(v *state.View, spec workload.Spec) (_ workload.Sp
 func (c *capacity) count(v *state.View) {
 	c.counted, c.edition, c.index = planner.CapacityOf(v, v.Effective()), v.Edition(), v.Index
 }
+
+// whyNeverFits returns the refusal that a job which waits for a place would get if it were submitted now, or nil.
+func (c *capacity) whyNeverFits(v *state.View, j state.Job, why workload.Reason) *workload.Error {
+	if j.Phase != workload.Queued || (why.Code != workload.CodeNoFit && why.Code != workload.CodeDataLocal) {
+		return nil
+	}
+	refusal, _ := errors.AsType[*workload.Error](c.checkFits(v, j.Spec))
+	return refusal
+}

@@ -52,7 +52,7 @@ func (o *operator) startTrial(ctx context.Context, before *state.View, id worklo
 // adviceSentence states what the trials of bids found, after a space.
 func adviceSentence(x explain.JobExplanation, currency string) string {
 	switch {
-	case !x.Tried:
+	case !x.Tried, x.BreakEvenBid < 0 && awaitsData(x):
 		return ""
 	case x.BreakEvenBid < 0:
 		return " No bid would start it now."

@@ -2,6 +2,7 @@ package statuscmd
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -79,6 +80,7 @@ func showJobExplanation(a *command.App, e *sluicev1.JobExplanation) {
 	}
 	bids := "It bids " + workload.BidInWords(workload.Rate(j.GetBidMicroPerHour()), cur) + "."
 	switch v := e.GetBreakEvenBid(); {
+	case v < 0 && awaitsData(e): // The bid is not what keeps it waiting.
 	case e.GetBidUnknown():
 		l.Add("bid", "%s Sluice has not tried which bid would start it.", bids)
 	case v >= 0 && code == string(workload.CodePrice): // The answer names both bids.
@@ -97,4 +99,9 @@ func showJobExplanation(a *command.App, e *sluicev1.JobExplanation) {
 	}
 	l.AddDetail("plan", "%s", output.DescribePlan(e.GetPlan(), cur))
 	l.Print()
+}
+
+func awaitsData(e *sluicev1.JobExplanation) bool {
+	isData := func(f *sluicev1.Figure) bool { return f.GetName() == string(workload.FigData) }
+	return len(e.GetReasons()) > 0 && slices.ContainsFunc(e.GetReasons()[0].GetFigures(), isData)
 }

@@ -117,6 +117,7 @@ type hostGroup struct {
 	site  workload.SiteName
 	hall  workload.HallName
 	model workload.ModelName
+	size  int // It counts the devices of each node.
 }
 
 // hostsFor lists the nodes that suit a demand, the likeliest first. taken counts the free GPUs that earlier demands expect.
@@ -132,6 +133,10 @@ func hostsFor(v *state.View, d *demand, taken map[workload.NodeID]int, now Now) 
 		}
 		h := countGPUs(v, n, d.first.Spec)
 		h.gpus, h.free = h.gpus/share*share, max(h.free-taken[id], 0)/share*share
+		if gang.PerNode > 0 && gang.PerNode < gang.GPUs { // Each job takes one share of a node, however large that is.
+			jobs := d.gpus / gang.GPUs
+			h.gpus, h.free = min(h.gpus, share), min(h.free, jobs*share)
+		}
 		h.ready, h.related = state.HasNode(ready, id), related[id]
 		h.failing = slices.ContainsFunc(d.inputs, func(in workload.Input) bool { return v.Data.FaultOn(id, state.IDOf(in.Tree)) != "" })
 		size[h.group] += h.gpus
@@ -142,7 +147,8 @@ func hostsFor(v *state.View, d *demand, taken map[workload.NodeID]int, now Now) 
 	slices.SortFunc(hosts, func(a, b host) int {
 		return cmp.Or(workload.CompareBool(b.free > 0, a.free > 0), workload.CompareBool(b.ready, a.ready), cmp.Compare(free[b.group], free[a.group]),
 			cmp.Compare(a.pays, b.pays), workload.CompareBool(b.related, a.related),
-			cmp.Compare(a.group.hall, b.group.hall), cmp.Compare(b.free, a.free), cmp.Compare(a.id, b.id))
+			cmp.Compare(a.group.hall, b.group.hall), cmp.Compare(b.free, a.free), cmp.Compare(a.group.size, b.group.size),
+			cmp.Compare(a.id, b.id))
 	})
 	return hosts
 }
@@ -167,7 +173,7 @@ func countGPUs(v *state.View, n *state.Node, spec workload.Spec) host {
 		if d.Kind == workload.ASIC || !d.Usable() || !state.Eligible(spec, *d) {
 			continue
 		}
-		h.group = hostGroup{n.Site, n.Hall, d.Model}
+		h.group = hostGroup{n.Site, n.Hall, d.Model, len(n.Devices)}
 		h.gpus++
 		if d.Assigned.Kind == workload.Training {
 			h.pays += d.Work.Rate

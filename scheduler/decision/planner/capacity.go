@@ -34,6 +34,17 @@ type nodeGPUs struct {
 	count  int
 }
 
+// usableBy counts the GPUs that one gang can take on the node.
+func (n nodeGPUs) usableBy(g workload.Gang) int {
+	switch share := min(g.PerNode, narrowest(g)); {
+	case share == 0:
+		return n.count
+	case share <= n.count:
+		return share
+	}
+	return 0
+}
+
 // zonePower is a zone's cap and the idle draw of its devices.
 type zonePower struct {
 	cap, idle int64
@@ -144,7 +155,39 @@ func (c *Capacity) CheckFits(spec workload.Spec) *workload.Error {
 	if best == nil {
 		return c.refuseOnlyParts(spec) // state.Fits reports any other cause.
 	}
+	if err := c.refuseUnequalNodes(spec, width, best); err != nil {
+		return err
+	}
 	return best.refusal(c, spec, width)
+}
+
+// refuseUnequalNodes explains a shortage that exists only because a gang cannot span nodes of different sizes.
+// It returns nil for any other.
+func (c *Capacity) refuseUnequalNodes(spec workload.Spec, width int, s *shortage) *workload.Error {
+	gpus, sizes, largest := 0, []int{}, 0
+	for _, g := range c.groups {
+		key := g.key
+		key.nodeSize = s.group.key.nodeSize
+		for _, n := range g.nodes {
+			if usable := n.usableBy(spec.Gang); key == s.group.key && usable > 0 {
+				gpus += usable
+				sizes = append(sizes, g.key.nodeSize)
+				largest = max(largest, n.count)
+			}
+		}
+	}
+	if gpus < width || s.zone.site != "" {
+		return nil
+	}
+	fits := fmt.Sprintf("ask for at most %d GPUs", max(s.widest, largest))
+	if largest >= width {
+		fits = fmt.Sprintf("ask for all %d GPUs on one node (--per-node %[1]d)", width)
+	} else if largest > s.widest {
+		fits += " on one node"
+	}
+	const text = "the job needs several nodes, which must have equally many GPUs, but those with %s range from %d to %d GPUs"
+	return workload.FieldErrorf(workload.Invalid, "gang.gpus", text, s.group.kind.Model, slices.Min(sizes), slices.Max(sizes)).
+		Hint("%s, or have an admin add nodes with %d GPUs", fits, s.group.key.nodeSize)
 }
 
 // fitGang finds how wide a gang could be in a group, and whether this one could start.
@@ -152,7 +195,7 @@ func (c *Capacity) fitGang(spec workload.Spec, g *group, width int) (shortage, b
 	share := min(max(spec.Gang.PerNode, 1), width)
 	s := shortage{group: g}
 	for _, n := range g.nodes {
-		s.widest += n.count / share * share
+		s.widest += n.usableBy(spec.Gang)
 	}
 	if s.widest < width {
 		return s, false
@@ -167,7 +210,7 @@ func (c *Capacity) fitGang(spec workload.Spec, g *group, width int) (shortage, b
 		rating := c.view.Rate(c.policy.Set, n.sample)
 		watts, rest := rating.AtMeter(slowestPower(profile))+rating.NodeRise(), rating.Rest()
 		zones := c.cappedZones(*n.sample)
-		fit := min(n.count/share*share, width-s.widest)
+		fit := min(n.usableBy(spec.Gang), width-s.widest)
 		for _, z := range zones {
 			left := z.capW - c.zones[z.key].idle
 			if more := watts - rest; more > 0 && int64(fit)*more > left-drawn[z.key] {

@@ -162,3 +162,21 @@ func TestAJobUnderACapOfZeroLearnsItsPeriod(t *testing.T) {
 		workload.FigMayDraw.Of(0), workload.FigNeedsPower.Of(600), workload.FigPowerLeft.Of(0), workload.FigWouldFit.Of(0),
 		workload.FigLoweredBy.Of("grid"), workload.FigLoweredSince.Of(w.at), workload.FigUntil.Of(w.at.Add(time.Hour))))
 }
+
+func TestAGangForNodesOfDifferentSizesIsRefused(t *testing.T) {
+	w := newWorld(t)
+	w.node("n1", "north", "g1", 8)
+	w.node("n2", "north", "g1", 16)
+	for want, gang := range map[string]workload.Gang{
+		"": {GPUs: 2, PerNode: 2},
+		"ask for all 2 GPUs on one node (--per-node 2), or have an admin add nodes with 8 GPUs": {GPUs: 2, PerNode: 1},
+		"ask for at most 16 GPUs, or have an admin add nodes with 16 GPUs":                      {GPUs: 20},
+		"ask for at most 16 GPUs; sluice gpu list shows the devices":                            {GPUs: 25},
+	} {
+		got := ""
+		if err := CapacityOf(w.s.View(), w.s.Effective()).CheckFits(workload.Spec{Gang: gang}); err != nil {
+			got = err.Next
+		}
+		expect.Equal(t, "the hint", got, want)
+	}
+}

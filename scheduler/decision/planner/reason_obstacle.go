@@ -212,7 +212,8 @@ func (w *Waiting) whyNoRoom(j *state.Job, pos int) workload.Reason {
 	if why, plain := w.whyTooFewFree(pos); plain {
 		return why
 	}
-	if lines := w.solverLines(solve.Query{Class: decide.None, Cell: decide.None, Job: pos}); len(lines) > 0 && lines[0].Code == solve.CodeNoFit {
+	lines := w.solverLines(solve.Query{Class: decide.None, Cell: decide.None, Job: pos})
+	if len(lines) > 0 && lines[0].Code == solve.CodeNoFit && !w.lacksOnlyNodes(lines[0].Offer) {
 		return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(lines[0].Need), workload.FigBestPlaceHas.Of(lines[0].Have))
 	}
 	return b.whyUnplaced(j, pos)

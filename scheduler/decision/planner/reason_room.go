@@ -75,6 +75,13 @@ func (w *Waiting) hasRoom(f int) bool {
 	return true
 }
 
+// lacksOnlyNodes reports whether an offer without room has enough free GPUs, but needs them on several nodes. A count
+// of GPUs cannot explain its wait.
+func (w *Waiting) lacksOnlyNodes(f int) bool {
+	o := w.Round.Board.Problem.Offers[f]
+	return o.PerNode > 0 && o.PerNode < o.Width && w.freeIn(o.Class).total >= o.Width
+}
+
 // needsDwellingGPUs reports whether an offer has room only with GPUs that keep their dwell.
 func (w *Waiting) needsDwellingGPUs(f int) bool {
 	return slices.ContainsFunc(w.Round.Board.Problem.SegmentsOf(f), func(s decide.Segment) bool {

@@ -57,6 +57,28 @@ func (b *base) withInputs(j *state.Job, nodes []workload.NodeID, bound bool) ([]
 	return slices.DeleteFunc(slices.Clone(nodes), func(n workload.NodeID) bool { return !state.HasNode(ready, n) }), true
 }
 
+// fetchersOf lists the nodes that should have an input and lack it, and reports whether any fetches without a fault.
+func fetchersOf(d *state.Data, in workload.Input) (nodes []workload.NodeID, progresses bool) {
+	for _, n := range d.Wanted[in.Key()].Nodes {
+		if !state.HasNode(d.Cached[in.Key()], n) {
+			nodes = append(nodes, n)
+			progresses = progresses || d.FaultOn(n, state.IDOf(in.Tree)) == ""
+		}
+	}
+	return nodes, progresses
+}
+
+// FetchesInputs reports whether the first input that a queued job's nodes lack is on its way to them.
+func FetchesInputs(v *state.View, j *state.Job) bool {
+	inputs, _ := v.InputsOf(&j.Spec)
+	for _, in := range inputs {
+		if nodes, progresses := fetchersOf(&v.Data, in); len(nodes) > 0 {
+			return progresses
+		}
+	}
+	return false
+}
+
 // whyNoInputs says where a job's inputs are, unless full disks or old agents explain its wait.
 func (b *base) whyNoInputs(j *state.Job) (workload.Reason, bool) {
 	if !b.View.AwaitsInputs(j) {
@@ -68,8 +90,8 @@ func (b *base) whyNoInputs(j *state.Job) (workload.Reason, bool) {
 	}
 	d := &b.View.Data
 	for _, in := range inputs {
-		fetching := slices.DeleteFunc(slices.Clone(d.Wanted[in.Key()].Nodes), func(n workload.NodeID) bool { return state.HasNode(d.Cached[in.Key()], n) })
-		if slices.ContainsFunc(fetching, func(n workload.NodeID) bool { return d.FaultOn(n, state.IDOf(in.Tree)) == "" }) {
+		fetching, progresses := fetchersOf(d, in)
+		if progresses {
 			return whyData(in.Name + " is on its way to " + listNodes(fetching)), true
 		}
 		if len(fetching) > 0 {
