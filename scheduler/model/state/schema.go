@@ -28,12 +28,14 @@ const (
 	Version13 = 13
 	// Version14 is that of the release 73dc0459. It added the fields with the tag since:"14".
 	Version14 = 14
-	// Version15 is not released yet. It adds the fields with the tag since:"15".
+	// Version15 is that of the release a6ef82d8. It added the fields with the tag since:"15".
 	Version15 = 15
+	// Version16 is not released yet. It adds the fields with the tag since:"16".
+	Version16 = 16
 
 	// SchemaVersion is the newest. A new kind of command, or a new field of an old kind, needs
 	// a version that was not released yet, as its tag since.
-	SchemaVersion = Version15
+	SchemaVersion = Version16
 )
 
 // Needs is the version that a server must read to take the command.
