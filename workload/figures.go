@@ -153,6 +153,13 @@ const (
 	FigWouldCostLessWith TextFigure = "would cost less with"
 	FigZone              TextFigure = "zone"
 
+	FigUnpriced CountFigure = "unpriced" // It is 1 for the owner's own work.
+	FigNoPrice  CountFigure = "no price" // It is 1 for any other job that has neither a bid nor a price.
+	// These say why a job without a bid is not the owner's own work.
+	FigCustomerWithoutPrice TextFigure = "customer without price"
+	FigKeptBehaviour        TextFigure = "kept behaviour"
+	FigTenantWithoutPrice   TextFigure = "tenant without price"
+
 	FigFrom         TimeFigure = "from"
 	FigGivenUpAt    TimeFigure = "given up at"
 	FigLoweredSince TimeFigure = "lowered since"

@@ -20,6 +20,7 @@ var words = map[Code]wording{
 	CodePrice: {lead: []string{
 		"Mining {net|earns}. The next best use, {next|use}, would {next nets|earn}.",
 		"This use would earn {nets less by} less.",
+		"It has no bid, and its tenant has no price.{bids per GPU=*}{no price=1}",
 		"Its bid of {bids per GPU|bid} is too low.",
 		"No other use earns more.",
 	}},
@@ -120,6 +121,8 @@ var words = map[Code]wording{
 	}},
 
 	CodeJob: {lead: []string{
+		"The job is your own work, which goes before mining. Power costs {energy} for each GPU.{unpriced=1}{pays=*}{devices=*}",
+		"Job {job} is your own work, which goes before mining and parking.{unpriced=1}{gain=*}",
 		"The job pays {pays} for its GPU, whose power costs {energy}.{devices=1}",
 		"The job pays {pays} for each of {devices|GPU}. Power costs {energy} each.",
 		"The job starts on other devices, such as {placed on}.",
@@ -185,6 +188,7 @@ var words = map[Code]wording{
 		},
 		more: []string{
 			"It is {among its kind|nth} of {alike} jobs of its kind.",
+			"It needs no bid, and queues by priority, fair share and time limit.{unpriced=1}",
 			"Priority and urgency make its bid count {bid counts}.",
 			"It has waited {waited}.",
 			"It can wait {laxity} more and still meet its deadline.",
@@ -389,6 +393,11 @@ var details = []string{
 	"It would start at {would start at|bid}, but on {but on}.",
 	"It would start at {would start at|bid}.",
 	"It needs about {prices ask|bid}.",
+	"If the tenant is your own team, an admin can let its jobs run without a bid: " +
+		"`sluice policy set --create Tenant/{tenant without price} billing=internal`.",
+	"An admin can give the customer a price for a GPU-hour: `sluice policy set Tenant/{customer without price} transferPrice=PRICE`.",
+	"Once the upgrade is finalised, an admin can let your own jobs run without a bid: " +
+		"`sluice policy set Cluster/default retire+={kept behaviour}`.",
 	"The job pays {pays} for each GPU, and power costs {energy} each.{devices=*}",
 	"Limited to {power limit}, a GPU runs at {speed under it} of its speed.",
 	"{reserved=0}",

@@ -996,7 +996,8 @@ type DeviceCounts struct {
 	Training      int64                  `protobuf:"varint,3,opt,name=training,proto3" json:"training,omitempty"`
 	Parked        int64                  `protobuf:"varint,4,opt,name=parked,proto3" json:"parked,omitempty"`
 	Other         int64                  `protobuf:"varint,5,opt,name=other,proto3" json:"other,omitempty"`
-	Trainable     int64                  `protobuf:"varint,6,opt,name=trainable,proto3" json:"trainable,omitempty"` // GPUs that a job can be given now: what shares of devices are of
+	Trainable     int64                  `protobuf:"varint,6,opt,name=trainable,proto3" json:"trainable,omitempty"`            // GPUs that a job can be given now: what shares of devices are of
+	OwnWork       int64                  `protobuf:"varint,7,opt,name=own_work,json=ownWork,proto3" json:"own_work,omitempty"` // only in Status: the GPUs of the owner's own jobs, which have no price
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1069,6 +1070,13 @@ func (x *DeviceCounts) GetOther() int64 {
 func (x *DeviceCounts) GetTrainable() int64 {
 	if x != nil {
 		return x.Trainable
+	}
+	return 0
+}
+
+func (x *DeviceCounts) GetOwnWork() int64 {
+	if x != nil {
+		return x.OwnWork
 	}
 	return 0
 }
@@ -3566,11 +3574,12 @@ type Gpu struct {
 	Card            *Card `protobuf:"bytes,90,opt,name=card,proto3" json:"card,omitempty"` // a GPU's index, bus address and serial number; absent if not known
 	// Whether it delivers: starting | delivers | low | nothing | no-pool | unknown; empty unless it should mine.
 	Verdict       string      `protobuf:"bytes,91,opt,name=verdict,proto3" json:"verdict,omitempty"`
-	Hot           bool        `protobuf:"varint,92,opt,name=hot,proto3" json:"hot,omitempty"`         // it is near its temperature limit, or was stopped at it
-	Cooling       *GpuCooling `protobuf:"bytes,101,opt,name=cooling,proto3" json:"cooling,omitempty"` // absent if the driver reports neither figure
-	Trouble       string      `protobuf:"bytes,102,opt,name=trouble,proto3" json:"trouble,omitempty"` // the first thing that is wrong with it, in words; empty if nothing is
-	Owner         string      `protobuf:"bytes,103,opt,name=owner,proto3" json:"owner,omitempty"`     // the customer whose machine it is
-	Purpose       string      `protobuf:"bytes,170,opt,name=purpose,proto3" json:"purpose,omitempty"` // serving | lent, if its job is a service's replica; otherwise empty
+	Hot           bool        `protobuf:"varint,92,opt,name=hot,proto3" json:"hot,omitempty"`                         // it is near its temperature limit, or was stopped at it
+	Cooling       *GpuCooling `protobuf:"bytes,101,opt,name=cooling,proto3" json:"cooling,omitempty"`                 // absent if the driver reports neither figure
+	Trouble       string      `protobuf:"bytes,102,opt,name=trouble,proto3" json:"trouble,omitempty"`                 // the first thing that is wrong with it, in words; empty if nothing is
+	Owner         string      `protobuf:"bytes,103,opt,name=owner,proto3" json:"owner,omitempty"`                     // the customer whose machine it is
+	Purpose       string      `protobuf:"bytes,170,opt,name=purpose,proto3" json:"purpose,omitempty"`                 // serving | lent, if its job is a service's replica; otherwise empty
+	OwnWork       bool        `protobuf:"varint,180,opt,name=own_work,json=ownWork,proto3" json:"own_work,omitempty"` // its job is the owner's own work, which has no price
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4009,6 +4018,13 @@ func (x *Gpu) GetPurpose() string {
 		return x.Purpose
 	}
 	return ""
+}
+
+func (x *Gpu) GetOwnWork() bool {
+	if x != nil {
+		return x.OwnWork
+	}
+	return false
 }
 
 // Defies is why a device works, or may, against orders. Power caps count its draw.
@@ -5392,13 +5408,14 @@ type Job struct {
 	ExpectedBy      string           `protobuf:"bytes,82,opt,name=expected_by,json=expectedBy,proto3" json:"expected_by,omitempty"`                                                                                // what they rest on, in words
 	Spent           *Spent           `protobuf:"bytes,100,opt,name=spent,proto3" json:"spent,omitempty"`                                                                                                           // only where the request asks for it
 	AdminHold       bool             `protobuf:"varint,120,opt,name=admin_hold,json=adminHold,proto3" json:"admin_hold,omitempty"`                                                                                 // an operator or its tenant's lead holds it, so its owner cannot release it
-	Trial           *StartTrial      `protobuf:"bytes,130,opt,name=trial,proto3" json:"trial,omitempty"`                                                                                                           // only in the answer to a new bid or number of GPUs for a job that does not run
+	Trial           *StartTrial      `protobuf:"bytes,130,opt,name=trial,proto3" json:"trial,omitempty"`                                                                                                           // only in the answer to an update that may start a job
 	Stored          []*StoredFiles   `protobuf:"bytes,131,rep,name=stored,proto3" json:"stored,omitempty"`                                                                                                         // its files, by node
 	DiskWarning     string           `protobuf:"bytes,132,opt,name=disk_warning,json=diskWarning,proto3" json:"disk_warning,omitempty"`                                                                            // set while its tenant is near the limit on one of its nodes
 	Inputs          []string         `protobuf:"bytes,150,rep,name=inputs,proto3" json:"inputs,omitempty"`                                                                                                         // its data sets as NAME@VERSION, and earlier jobs as NAME@ID
 	Safe            []*SafeCopy      `protobuf:"bytes,151,rep,name=safe,proto3" json:"safe,omitempty"`                                                                                                             // what outlives its nodes
 	Unsafe          string           `protobuf:"bytes,159,opt,name=unsafe,proto3" json:"unsafe,omitempty"`                                                                                                         // why none of its files would
 	SweepPhases     map[string]int64 `protobuf:"bytes,152,rep,name=sweep_phases,json=sweepPhases,proto3" json:"sweep_phases,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // with by_sweep: how many jobs of its array fit the request
+	OwnWork         bool             `protobuf:"varint,180,opt,name=own_work,json=ownWork,proto3" json:"own_work,omitempty"`                                                                                       // it is the owner's own work: it has no price, and goes before mining and parking
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -5704,6 +5721,13 @@ func (x *Job) GetSweepPhases() map[string]int64 {
 		return x.SweepPhases
 	}
 	return nil
+}
+
+func (x *Job) GetOwnWork() bool {
+	if x != nil {
+		return x.OwnWork
+	}
+	return false
 }
 
 // StartTrial says whether an updated job starts. The server plays the next decisions to find out.
@@ -12825,14 +12849,15 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\tR\x05state\x12\x14\n" +
-	"\x05voter\x18\x04 \x01(\bR\x05voter\"\xa4\x01\n" +
+	"\x05voter\x18\x04 \x01(\bR\x05voter\"\xbf\x01\n" +
 	"\fDeviceCounts\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x03R\x05total\x12\x16\n" +
 	"\x06mining\x18\x02 \x01(\x03R\x06mining\x12\x1a\n" +
 	"\btraining\x18\x03 \x01(\x03R\btraining\x12\x16\n" +
 	"\x06parked\x18\x04 \x01(\x03R\x06parked\x12\x14\n" +
 	"\x05other\x18\x05 \x01(\x03R\x05other\x12\x1c\n" +
-	"\ttrainable\x18\x06 \x01(\x03R\ttrainable\".\n" +
+	"\ttrainable\x18\x06 \x01(\x03R\ttrainable\x12\x19\n" +
+	"\bown_work\x18\a \x01(\x03R\aownWork\".\n" +
 	"\bPowerNow\x12\x10\n" +
 	"\x03now\x18\x01 \x01(\x03R\x03now\x12\x10\n" +
 	"\x03cap\x18\x02 \x01(\x03R\x03cap\"\xbf\x01\n" +
@@ -13054,7 +13079,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"R\n" +
 	"\x10ListGpusResponse\x12\"\n" +
 	"\x04gpus\x18\x01 \x03(\v2\x0e.sluice.v1.GpuR\x04gpus\x12\x1a\n" +
-	"\bcurrency\x18\x02 \x01(\tR\bcurrency\"\xd6\r\n" +
+	"\bcurrency\x18\x02 \x01(\tR\bcurrency\"\xf2\r\n" +
 	"\x03Gpu\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
@@ -13120,7 +13145,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\acooling\x18e \x01(\v2\x15.sluice.v1.GpuCoolingR\acooling\x12\x18\n" +
 	"\atrouble\x18f \x01(\tR\atrouble\x12\x14\n" +
 	"\x05owner\x18g \x01(\tR\x05owner\x12\x19\n" +
-	"\apurpose\x18\xaa\x01 \x01(\tR\apurpose\"F\n" +
+	"\apurpose\x18\xaa\x01 \x01(\tR\apurpose\x12\x1a\n" +
+	"\bown_work\x18\xb4\x01 \x01(\bR\aownWork\"F\n" +
 	"\x06Defies\x12\x14\n" +
 	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
@@ -13273,7 +13299,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x02on\x18\x02 \x01(\tR\x02on\x12\x19\n" +
 	"\bdelay_ms\x18\x03 \x01(\x03R\adelayMs\x12\x14\n" +
 	"\x05whole\x18\x04 \x01(\bR\x05whole\x12\x10\n" +
-	"\x03way\x18\x05 \x01(\x03R\x03way\"\xd7\n" +
+	"\x03way\x18\x05 \x01(\x03R\x03way\"\xf3\n" +
 	"\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -13321,7 +13347,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x06inputs\x18\x96\x01 \x03(\tR\x06inputs\x12(\n" +
 	"\x04safe\x18\x97\x01 \x03(\v2\x13.sluice.v1.SafeCopyR\x04safe\x12\x17\n" +
 	"\x06unsafe\x18\x9f\x01 \x01(\tR\x06unsafe\x12C\n" +
-	"\fsweep_phases\x18\x98\x01 \x03(\v2\x1f.sluice.v1.Job.SweepPhasesEntryR\vsweepPhases\x1a>\n" +
+	"\fsweep_phases\x18\x98\x01 \x03(\v2\x1f.sluice.v1.Job.SweepPhasesEntryR\vsweepPhases\x12\x1a\n" +
+	"\bown_work\x18\xb4\x01 \x01(\bR\aownWork\x1a>\n" +
 	"\x10SweepPhasesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xc5\x01\n" +

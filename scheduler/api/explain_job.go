@@ -71,7 +71,8 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 		m.Reasons = append(m.Reasons, reasonWithoutWait(why, currency))
 	}
 	because := x.Reasons[0].Sentence(currency)
-	if x.Reasons[0].Code == workload.CodePrice && x.Tried && x.BreakEvenBid >= 0 {
+	_, namesCure := x.Reasons[0].Value(workload.FigNoPrice)
+	if x.Reasons[0].Code == workload.CodePrice && x.Tried && x.BreakEvenBid >= 0 && !namesCure {
 		because = fmt.Sprintf("Its bid of %s is too low. It would start now at %s.",
 			workload.BidInWords(v.Bid(j.Spec), currency), workload.BidInWords(x.BreakEvenBid, currency))
 	}

@@ -103,6 +103,9 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 	case workload.Training:
 		if use.Job != 0 { // The work of a node's owner is no job.
 			g.Job, g.Purpose = use.Job.String(), f.purpose(use.Job)
+			if j := f.View.Jobs.Ref(use.Job); j != nil {
+				g.OwnWork = f.View.Unpriced(&j.Spec)
+			}
 		}
 	}
 	if g.Seen != "" || (incident.Suspect(&d) && d.Use.Kind != workload.Unknown) {

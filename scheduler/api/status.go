@@ -47,7 +47,19 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	m.ConfigState, m.ConfigCondition, m.ConfigAgeMs = store.String(), wire.ConditionToProto(store), age.Milliseconds()
 	m.Drains = drainGroups(v)
 	o.addFleet(m, v, visible)
+	m.Devices.OwnWork = ownWorkGPUs(v, visible.caller)
 	return m, nil
+}
+
+// ownWorkGPUs counts the GPUs of the running unpriced jobs that a caller may see.
+func ownWorkGPUs(v *state.View, caller identity.Caller) (gpus int64) {
+	for _, j := range v.Jobs.Refs() { // The order does not matter for a sum.
+		if j.Phase == workload.Active && v.Unpriced(&j.Spec) && caller.Sees(j.Spec.Tenant) {
+			a, _ := j.Current()
+			gpus += int64(len(a.Devices))
+		}
+	}
+	return gpus
 }
 
 func (o *operator) describeGroup(ctx context.Context, m *sluicev1.Status) {

@@ -72,7 +72,11 @@ func (p *play) awaits(id workload.JobID) {
 	}
 }
 
-// forget drops the jobs that are over, as every round would look at them.
+// maxEndedKept bounds the ended jobs that a play keeps for its queue.
+const maxEndedKept = 1000
+
+// forget drops the jobs that are over, as every round would look at them. It keeps the latest of those that started during
+// the wait of a queued job, because they show whether that job starves.
 func (p *play) forget() {
 	if p.recording != nil { // The log would not have this change.
 		return
@@ -80,10 +84,24 @@ func (p *play) forget() {
 	if len(p.s.Waiting) > 0 || p.s.Groups.Len() > 0 { // others may still ask how they ended
 		return
 	}
-	for _, id := range p.s.Finished {
-		p.s.Jobs.Delete(id)
+	if len(p.s.Finished) <= p.endedKept+p.s.Jobs.Len()/16 { // Reading all jobs after each end would take quadratic time.
+		return
 	}
-	p.s.Finished = nil
+	oldestWait := planner.Never
+	for _, j := range p.s.Jobs.Refs() { // The order does not matter for a minimum.
+		if j.Phase == workload.Queued && !p.rule.JobsAtAnyPrice {
+			oldestWait = min(oldestWait, j.Submitted)
+		}
+	}
+	var kept []workload.JobID
+	for i, id := range p.s.Finished {
+		if a, ran := p.s.Jobs.At(id).Current(); ran && a.Created >= oldestWait && len(p.s.Finished)-i <= maxEndedKept {
+			kept = append(kept, id)
+		} else {
+			p.s.Jobs.Delete(id)
+		}
+	}
+	p.s.Finished, p.endedKept = kept, len(kept)
 }
 
 // soon asks for a round at the next step.

@@ -38,6 +38,8 @@ type play struct {
 
 	out   Outcome
 	waits waits
+	// endedKept counts the ended jobs that forget last kept.
+	endedKept int
 }
 
 // Play runs a scene. It calls each before every hour, and ends with its error.

@@ -98,6 +98,7 @@ func (w *world) accepted(c state.Command) {
 	w.checkPreemptions(c)
 	if c.Plan != nil {
 		w.checkStopCauses(c.Plan)
+		w.checkTurns(c.Plan)
 		w.sampleStoppedJobs(c.Plan)
 		w.countSpans(c.Plan)
 		w.checkReplicaStops(c.Plan)

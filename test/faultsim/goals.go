@@ -159,7 +159,8 @@ func firstImproved(goals []goal, gains []float64) *goal {
 
 // goals lists the rules in the order of the manual's "What goes first". Bans limit each machine's choices.
 func (w *world) goals() []goal {
-	return slices.Concat(w.capGoals(), w.quotaGoals(), w.floorGoals(), w.targetGoals(), w.guaranteeGoals(), w.peakGoals(), []goal{w.netGoal()})
+	return slices.Concat(w.capGoals(), w.quotaGoals(), w.floorGoals(), w.targetGoals(), w.guaranteeGoals(), w.ownWorkGoals(),
+		w.peakGoals(), []goal{w.netGoal()})
 }
 
 func (l *limit) draw() amount {

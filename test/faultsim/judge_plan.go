@@ -106,7 +106,7 @@ func (w *world) mayYieldToAGang(j *state.Job) bool {
 	ofOnePlace := j.Reason.Code == workload.CodeCap || j.Reason.Code == workload.CodeTarget
 	return ofOnePlace && slices.ContainsFunc(w.state.JobIDs(), func(id workload.JobID) bool {
 		gang := w.state.Jobs.Ref(id)
-		return gang.Phase == workload.Queued && gang.Spec.Gang.GPUs > 1 && gang.Spec.Value.Bid > j.Spec.Value.Bid
+		return gang.Phase == workload.Queued && gang.Spec.Gang.GPUs > 1 && (gang.Spec.Value.Bid > j.Spec.Value.Bid || w.isOwnWork(j) && gang != j)
 	})
 }
 

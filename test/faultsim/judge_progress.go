@@ -211,7 +211,7 @@ func (w *world) checkJobs() {
 			w.doubt(ruleGangs, name, valueIf(w.features[withRamps], rampTimeout, progressTimeout), "is %s on %v: %s", a.Phase, a.Devices, j.Reason.Sentence("USD"))
 		case j.Phase == workload.Active && j.Spec.Replica == nil && !isEndless(j.Spec):
 			w.seen.lastChange = w.now
-		case j.Phase == workload.Queued && j.Spec.Value.Bid >= payingBid && !frozen:
+		case j.Phase == workload.Queued && (j.Spec.Value.Bid >= payingBid || w.isOwnWork(j)) && !frozen:
 			room := slices.DeleteFunc(w.roomFor(j.Spec), func(n *node) bool { return w.isForAnotherLoan(n, j) })
 			if len(room) > 0 && !w.mayWait(j, room) {
 				w.doubt(ruleStarts, name, progressTimeout, "waits although %s has room: %s, %s", room[0].id, j.Reason.Code, j.Reason.Sentence("USD"))

@@ -32,7 +32,9 @@ func (w *world) causeHolds(p *state.Plan, victim *state.Job, cause state.StopCau
 			j := w.state.Jobs.Ref(start.Job)
 			return j == nil || j.CostChanged > p.Basis || w.outranks(j, victim)
 		})
-	case state.StopLimit, state.StopTarget, state.StopPrice:
+	case state.StopPrice:
+		return !w.o.Quiet && !w.isOwnWork(victim)
+	case state.StopLimit, state.StopTarget:
 		return !w.o.Quiet
 	}
 	return false
@@ -43,6 +45,9 @@ func (w *world) outranks(j, victim *state.Job) bool {
 	tenant := w.state.Policy.Tenant(j.Spec.Tenant)
 	if tenant != nil && tenant.Guarantee >= narrowest(j.Spec.Gang) {
 		return true
+	}
+	if w.isOwnWork(j) || w.isOwnWork(victim) {
+		return w.outranksOwnWork(j, victim)
 	}
 	value := func(spec workload.Spec) workload.Rate {
 		return w.state.Bid(spec) * cmp.Or(map[workload.Priority]workload.Rate{workload.Low: 1, workload.High: 4}[spec.Value.Priority], 2)

@@ -56,6 +56,7 @@ func (w *world) drawEndless(bid workload.Rate) workload.Spec {
 }
 
 func (w *world) submit(spec workload.Spec) {
+	w.dropSomeBids(&spec)
 	call(w, api.Operator.SubmitJob, &sluicev1.SubmitJobRequest{Document: config.RenderJob(spec)})
 }
 

@@ -38,6 +38,7 @@ const (
 	ruleOutlasts rule = "a replica outlasts its leader, within its caps"
 	ruleRamps    rule = "miners keep the ramp"
 	ruleReasons  rule = "a reason names the rule that decided"
+	ruleTurns    rule = "only a job that others have passed gets a turn, one of a tenant at a time"
 	ruleAnswers  rule = "a sound question gets an answer"
 	ruleSetup    rule = "the run can begin"
 )

@@ -61,6 +61,7 @@ func (w *world) drawCluster() {
 	w.declare("{kind: Cluster, name: default, currency: USD, minDwell: %s, maxGrace: 10s}", w.dwell)
 	agreed := w.o.Seed%5 == 3 // An agreed price lifts the cheap bids, which the other seeds keep.
 	w.write("{kind: Tenant, name: default" + textIf(agreed, ", transferPrice: 0.20 USD/GPU-h") + "}")
+	w.drawsOwnWork = w.o.Seed%5 == 1 && !w.o.Storm
 	w.write(realMiners)
 	w.drawFleet()
 	for _, s := range w.sites {

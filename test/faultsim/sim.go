@@ -57,6 +57,8 @@ type world struct {
 	// Only Options.Files sets these.
 	dataRoot string
 	steps    map[workload.JobID]*savedSteps
+	// drawsOwnWork says that some of the drawn jobs have no bid.
+	drawsOwnWork bool
 	// Only Options.Data sets it.
 	bucket *bucket
 

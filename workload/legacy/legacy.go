@@ -51,6 +51,8 @@ const (
 	ScaledPrices       Behaviour = "scaled-prices"
 	OpenHostedGPUs     Behaviour = "open-hosted-gpus"
 	WholeRigs          Behaviour = "whole-rigs"
+
+	RequiredBids Behaviour = "required-bids"
 )
 
 // Everything retires all behaviours at once.
@@ -105,6 +107,8 @@ var Entries = []Entry{
 	{ScaledPrices, 14, "a transferPrice is scaled by the GPU's speed, and may be underbid", "give the Tenant prices for each model"},
 	{OpenHostedGPUs, 14, "GPUs among a customer's machines count as the cluster's own, and take jobs", "give the Tenant prices"},
 	{WholeRigs, 14, "a file with a Rig replaces its documents whole, and takes back later changes", "change single keys with sluice policy set"},
+
+	{RequiredBids, 15, "your own job without a bid or a price waits, even beside idle GPUs", "hold the jobs that shall not start"},
 }
 
 // restored holds the version that brought a behaviour back after a release had dropped it.

@@ -228,7 +228,7 @@ func (n *clusterAnswers) nodeNames() []string {
 
 // renderInitialPolicy returns the policy with which the cluster starts.
 func renderInitialPolicy(site, zone, powerCap, currency string) string {
-	return fmt.Sprintf("kind: Cluster\nname: default\ncurrency: %s\n---\nkind: Site\nname: %s\nzone: %s\npower: {cap: %s, cooling: {pue: 1}}\n---\nkind: Tenant\nname: default\n", currency, site, zone, powerCap)
+	return fmt.Sprintf("kind: Cluster\nname: default\ncurrency: %s\n---\nkind: Site\nname: %s\nzone: %s\npower: {cap: %s, cooling: {pue: 1}}\n---\nkind: Tenant\nname: default\nbilling: internal\n", currency, site, zone, powerCap)
 }
 
 // validatePolicy checks a generated policy that contains one of the user's answers.

@@ -340,7 +340,7 @@ func (r *rigAnswers) validateRig(doc config.Rig) error {
 
 // renderRigPolicy returns the YAML of a rig's initial policy: its Rig, Cluster and Tenant documents.
 func renderRigPolicy(site, currency string, doc config.Rig) string {
-	return fmt.Sprintf("# The set-up's answers. The cluster holds the policy: see sluice policy get, and sluice policy set.\n%s---\nkind: Cluster\nname: default\ncurrency: %s\n---\nkind: Tenant\nname: default\n",
+	return fmt.Sprintf("# The set-up's answers. The cluster holds the policy: see sluice policy get, and sluice policy set.\n%s---\nkind: Cluster\nname: default\ncurrency: %s\n---\nkind: Tenant\nname: default\nbilling: internal\n",
 		doc.Render(site), currency)
 }
 

@@ -189,6 +189,9 @@ func addResultLines(l *output.Lines, s *sluicev1.Status) {
 		charges = " - demand charges and fees " + workload.Decimal(m.GetPeakCharges(), 4)
 	}
 	l.Add("net", "%s = revenue %s - energy %s%s%s%s", display.PerHour(m.GetNet(), cur), workload.Decimal(m.GetRevenue(), 4), workload.Decimal(m.GetEnergy(), 4), charges, describeUnpriced(m), simulated)
+	if gpus := s.GetDevices().GetOwnWork(); gpus > 0 {
+		l.Add("own work", "%s in your own jobs, which use energy and earn no revenue", display.Count(gpus, "GPU"))
+	}
 	assumed := ""
 	if m.GetUnpricedW() > 0 {
 		assumed = ", at the assumed price of energy"

@@ -79,6 +79,7 @@ var rules = []func(*request) error{
 	(*request).checkHold,
 	(*request).checkCurrency,
 	(*request).checkTerms,
+	(*request).checkStaysPriced,
 	(*request).checkTenant,
 	(*request).checkSecrets,
 	(*request).checkReachable,

@@ -144,3 +144,12 @@ func (r *request) sets(key string) bool {
 	}
 	return false // No update changes the others.
 }
+
+// checkStaysPriced keeps a job from winning its GPUs with a bid, and then keeping them for nothing.
+func (r *request) checkStaysPriced() error {
+	if !r.isUpdate() || !r.Job.Runs() || r.view.Unpriced(&r.Job.Spec) || !r.view.Unpriced(&r.Spec) {
+		return nil
+	}
+	return workload.FieldErrorf(workload.Conflict, keyBid, "a running job cannot give up its bid").
+		Hint("run sluice job requeue --hold %s first, and release the job after the update", r.Job.ID)
+}

@@ -107,6 +107,16 @@ type Offer struct {
 	PerNode         int64 `json:"per_node"`
 	NetMicroPerHour int64 `json:"net_micro_per_hour"` // revenue of the whole offer before energy
 	WattsMeter      int64 `json:"watts_meter"`        // of the whole offer, at least Width x IdleWatts
+	// Unpaid says that NetMicroPerHour only weighs the offer. Rows of revenue and cash count nothing for it.
+	Unpaid bool `json:"unpaid,omitempty"`
+}
+
+// Revenue returns what rows of revenue and cash count for the offer, in micro per hour.
+func (o *Offer) Revenue() int64 {
+	if o.Unpaid {
+		return 0
+	}
+	return o.NetMicroPerHour
 }
 
 // RowKind names a coupling rule.

@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -22,6 +24,7 @@ func (rb *gangHoldBuilder) admit() {
 		return
 	}
 	rb.admitted, rb.outbid = map[leeway]int{}, map[stopRank][]int{}
+	rb.opened = map[workload.JobID][]int{}
 	free := rb.inventory.freeDevices(rb.excluded)
 	for _, m := range rb.queue.byStrength {
 		rb.admitOne(&rb.queue.kins[rb.queue.kinAt[m.id]], m, free)
@@ -37,7 +40,8 @@ func (rb *gangHoldBuilder) admitOne(k *kin, m member, free []int) {
 		return
 	}
 	held := map[int]int{} // The keys are classes.
-	outbids := true       // It waits only for the turn of lower bids.
+	outbids := true       // It waits only for the turn of lower bids, which have gathered no device that it might take.
+	var nodes []int
 	for _, h := range rb.holds {
 		if stronger(h.by, m) >= 0 || !rb.inventory.suits(k.spec, rb.inventory.classes[h.class]) {
 			continue
@@ -45,12 +49,26 @@ func (rb *gangHoldBuilder) admitOne(k *kin, m member, free []int) {
 		if k.key.replica && rb.terms.replicas[h.by.id] { // That replica starts in this round anyway.
 			continue
 		}
-		if sharesTurn(h.by, m) || rb.endsBefore(m.entry.job, h.at) {
+		if rb.endsBefore(m.entry.job, h.at) {
 			continue
 		}
-		outbids = outbids && h.yieldsTo(m)
+		outbids = outbids && h.by.level == plain && h.by.base < m.base && h.free == 0
+		nodes = append(nodes, h.nodes...)
 		for ci, kept := range h.kept { // The order does not matter for sums.
 			held[ci] += kept
+		}
+	}
+	slices.Sort(nodes)
+	nodes = slices.Compact(nodes)
+	open, share := rb.openNodes(k.spec.Gang, nodes)
+	for _, node := range nodes {
+		spare := rb.spare[node]
+		if contains(open, node) && rb.pays(m, rb.inventory.units[spare[0]].class) {
+			rb.opened[m.id], rb.spare[node] = append(rb.opened[m.id], node), spare[share:]
+			continue
+		}
+		for _, i := range spare {
+			held[rb.inventory.units[i].class]++
 		}
 	}
 	_, holds := rb.holdOf(m.id) // Its hold then keeps its devices from later jobs.
@@ -68,23 +86,32 @@ func (rb *gangHoldBuilder) admitOne(k *kin, m member, free []int) {
 		if outbids {
 			rb.admitted[leeway{m.id, ci}] += rb.outbidDevices(m)[ci]
 		}
-		if !holds && narrowest(k.spec.Gang) <= rooms[rb.inventory.classes[ci].group] {
+		if !holds && narrowest(k.spec.Gang) <= rooms[rb.inventory.classes[ci].group] && rb.pays(m, ci) {
 			free[ci] -= min(widest(k.spec.Gang), room)
 		}
 	}
 }
 
-// yieldsTo reports whether a higher bid may pass a hold. It might take the free devices instead of a victim's, so that ends
-// when the holder can start, or has had its turn for a day.
-func (h hold) yieldsTo(m member) bool {
-	patient := h.free < h.width && int64(h.by.turn) < 2*turnAfter.Milliseconds()
-	return h.by.level == plain && h.by.base < m.base && (h.free == 0 || patient)
+// openNodes picks the held nodes whose spare devices a job may take, and returns how many it takes on each. The solver
+// cannot limit a job on one node, so the job's whole part must fit there.
+func (rb *gangHoldBuilder) openNodes(g workload.Gang, held []int) (nodes []int, share int) {
+	share = max(min(cmp.Or(g.PerNode, widest(g)), widest(g)), 1)
+	for _, node := range held {
+		if len(rb.spare[node]) >= share && len(nodes)*share < widest(g) {
+			nodes = append(nodes, node)
+		}
+	}
+	if len(nodes)*share < narrowest(g) { // It may never start, and must not keep the devices from later jobs.
+		return nil, 0
+	}
+	return nodes, share
 }
 
-// sharesTurn reports whether two equal jobs got their turns within a day. Neither holds devices from the other, or an
-// overloaded fleet would idle for one gang after another.
-func sharesTurn(first, second member) bool {
-	return first.level == plain && first.base == second.base && second.turn > 0 && first.turn.Sub(second.turn) < turnAfter
+// pays reports whether a job would take free devices of a class. One that loses to mining must leave its room to the
+// unpriced jobs behind it.
+func (rb *gangHoldBuilder) pays(m member, class int) bool {
+	money, _ := rb.paces.jobMoney(m.entry.job, class)
+	return m.level == guaranteed || rb.terms.rule.JobsAtAnyPrice || rb.values.gain(money, class) >= 0
 }
 
 // outbidDevices counts by class the devices of the running jobs whose stop a job's bid would repay.
@@ -158,7 +185,7 @@ func (rs *gangHolds) admittedWidth(id workload.JobID, ci int) int {
 	return workload.MaxGang
 }
 
-// unheldNodes lists the nodes whose shares no stronger gang waits for. Nil stands for all nodes.
+// unheldNodes lists the nodes that the holds of stronger gangs leave to a job. Nil stands for all nodes.
 func (ob *offerBuilder) unheldNodes(id workload.JobID) []int {
 	n := 0 // the holds come by strength, so that those in its way are the first
 	limited := false
@@ -187,6 +214,9 @@ func (ob *offerBuilder) unheldNodes(id workload.JobID) []int {
 			}
 		}
 		ob.outsideOf[n] = rest
+	}
+	if opened := ob.gangHolds.opened[id]; len(opened) > 0 {
+		return slices.Sorted(slices.Values(slices.Concat(ob.outsideOf[n], opened)))
 	}
 	return ob.outsideOf[n]
 }

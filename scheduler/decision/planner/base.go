@@ -132,6 +132,10 @@ type terms struct {
 	// kept holds the running jobs that a pass protects.
 	kept map[workload.JobID]bool
 	stopTerms
+	// turns holds the jobs whose turn it is. Nil means not computed yet; see turn.go.
+	turns map[workload.JobID]bool
+	// ahead holds the queued jobs that count for more than any other unpriced job; see own_work_order.go.
+	ahead map[workload.JobID]bool
 	// targetsFirst lifts the running jobs that a guarantee covers instead of protecting them. offsets lets work on any
 	// device make up for a ceiling on a share. noExchanges leaves all victims to the solver. See target_passes.go.
 	targetsFirst, offsets, noExchanges bool

@@ -98,7 +98,7 @@ func composeAfter(last *Board, v *state.View, written *config.Set, now, wall wor
 
 	// 4. What each class could mine, which a job has to beat.
 	b.mining, p.Mining = newMining(in, b.sites, b.inventory, b.dwell)
-	b.values = newValues(b.inventory, b.paces, b.mining, in.topBid(b.queue.topBid))
+	b.values = newValues(b.inventory, b.paces, b.mining, p.Mining, in.topBid(b.queue.topBid))
 
 	// 5. Jobs and where they could run.
 	b.later = newLater(in, b.inventory, b.paces, b.queue, b.values)
@@ -132,6 +132,7 @@ func composeAfter(last *Board, v *state.View, written *config.Set, now, wall wor
 	b.liftHosted()
 	b.lockHosted()
 	b.excuseJobs()
+	b.excuseOwnWork()
 	b.liftOverPower()
 	rows := rowBuilder{base: in, zones: b.zones, excluded: b.excluded, inventory: b.inventory, values: b.values, offering: b.offering,
 		mining: b.mining, energy: b.energy, problem: p}
@@ -148,7 +149,9 @@ func composeAfter(last *Board, v *state.View, written *config.Set, now, wall wor
 	b.rows, p.Rows = countableRows(rules.names, p)
 	b.raisePaces()
 	b.pinJobs()
-	return b
+
+	// 8. The turns of starving jobs, which change the queue and all that follows it.
+	return b.withTurns(&reserve)
 }
 
 // beginBoard takes the steps up to the excluded devices, which a frozen fleet needs too.
@@ -176,7 +179,8 @@ func (b *base) problemPolicy() decide.Policy {
 	if b.terms.later {
 		p.MaxMoves = 0
 	}
-	if b.terms.sunk || b.terms.rule.Myopic || b.terms.yielding != nil || b.terms.ageless || b.liftsReplicas() || b.terms.targetsFirst {
+	if b.terms.sunk || b.terms.rule.Myopic || b.terms.yielding != nil || b.terms.ageless || b.liftsReplicas() || b.terms.targetsFirst ||
+		b.terms.ahead != nil {
 		p.HoldGapPPM = 0
 	}
 	return p

@@ -21,7 +21,7 @@ import (
 // A type's name stands for all its methods.
 var writers = map[string][]string{
 	"Board":     {"beginBoard", "composeAfter", "Board.raisePaces", "Board.pinJobs", "Board.withRows"}, // The last writes a copy.
-	"base":      {"newBase", "base.sortJobs", "base.withoutOffers"},                                    // The last writes a copy.
+	"base":      {"newBase", "base.sortJobs", "Board.withTurns", "base.withoutOffers"},                 // The last writes a copy.
 	"sites":     {"newSites"},
 	"zones":     {"newZones"},
 	"budgets":   nil,
@@ -37,7 +37,7 @@ var writers = map[string][]string{
 	"paces":     {"newPaces"},
 	"queue":     {"newQueue", "queue.addGuarantees", "queue.ask", "queue.addClaims"},
 	"kin":       {"newQueue", "lineup.kins", "queue.ask"},
-	"member":    {"newQueue", "queue.applyFairShare", "base.newMember", "claim.member"},
+	"member":    {"newQueue", "queue.applyFairShare", "base.newMember", "claim.member", "queue.longestWaits"},
 	"dwell":     {"newDwell", "dwell.openForRoom"},
 	"mining":    {"miningBuilder"},
 	"cell":      {"miningBuilder"},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -23,6 +24,9 @@ const (
 	// criticalSlack is the slack at which a job goes before all bids, and past
 	// which, below zero, its deadline is lost and no longer counts.
 	criticalSlack = 10 * time.Minute
+
+	// aboveAllFactors exceeds every product of priority and urgency. Attempt.Passed stores ranks that depend on it.
+	aboveAllFactors = 16 * workload.One
 )
 
 // level is what goes before any bid.
@@ -41,11 +45,13 @@ type claim struct {
 	bid    workload.Rate
 	factor workload.PPM // priority x urgency
 	tie    workload.PPM // what it counts less than the first of the equal jobs in the queue
-	turn   bool         // it has waited for turnAfter
+	turn   bool         // see turn.go
 	level  claimLevel
 	waited workload.Instant // ms, by the market clock
 	slack  workload.Instant // ms until it has to run without pause; only with a deadline
 	dated  bool             // it has a deadline that can still be met
+
+	unpriced bool // see own_work.go
 }
 
 // claimOf works out a job's standing at an instant of the market clock. The
@@ -66,11 +72,13 @@ type claimBasis struct {
 	factor                        workload.PPM
 	wait                          waitClock
 	delayed, replica, hasDeadline bool
+	unpriced                      bool
 }
 
 func (b *base) claimBasisOf(j *state.Job) claimBasis {
 	c := claimBasis{bid: b.Policy.Bid(j.Spec), factor: workload.One, wait: waitClockOf(j),
 		delayed: j.Spec.NotBefore != 0, replica: j.Spec.Replica != nil, hasDeadline: j.Spec.Value.Deadline != 0}
+	c.unpriced = b.Policy.Unpriced(config.PayerOf(&j.Spec))
 	switch j.Spec.Value.Priority.AtMost(b.gate.TermsOf(j).MaxPriority) {
 	case workload.Low:
 		c.factor = lowFactor
@@ -87,14 +95,14 @@ func (b *base) claimBasisOf(j *state.Job) claimBasis {
 func (b *base) ownClaim(j *state.Job) claim { return b.ownClaimFrom(b.claimBasisOf(j), j) }
 
 func (b *base) ownClaimFrom(basis claimBasis, j *state.Job) claim {
-	c := claim{bid: basis.bid, factor: basis.factor, waited: basis.wait.at(b.Now)}
+	c := claim{bid: basis.bid, factor: basis.factor, waited: basis.wait.at(b.Now), unpriced: basis.unpriced}
 	if basis.delayed && b.gate.Shared() { // A job that asks to start later does not wait meanwhile.
 		c.waited = min(c.waited, max(b.Wall-j.Spec.NotBefore-ranFor(j, b.Wall), 0))
 	}
 	if basis.replica { // A replica never ends, so it would keep what it won by waiting for ever.
 		return c
 	}
-	c.turn = !b.terms.ageless && int64(c.waited) >= turnAfter.Milliseconds()
+	c.turn = !b.terms.ageless && len(b.terms.turns) > 0 && b.terms.turns[j.ID]
 	if !basis.hasDeadline {
 		return c
 	}
@@ -104,6 +112,9 @@ func (b *base) ownClaimFrom(basis claimBasis, j *state.Job) claim {
 	urgency, c.level, c.dated = urgencyOf(c.slack, left)
 	if !b.gate.TermsOf(j).Urgency {
 		urgency, c.level = workload.One, plain
+	}
+	if c.unpriced { // A deadline costs such a job nothing, so it must not put the job above bids.
+		c.level = plain
 	}
 	c.factor = workload.PPM(urgency.Of(int64(c.factor), workload.Down))
 	return c
@@ -171,29 +182,32 @@ func waitClockOf(j *state.Job) waitClock {
 
 func (c waitClock) at(now workload.Instant) workload.Instant { return max(c.offset+c.rate*now, 0) }
 
-// first reports whether it is the job's turn, whatever others bring: it has
-// waited for turnAfter, or goes before all bids.
+// first reports whether the job goes before all bids, by its turn or by its level.
 func (c claim) first() bool { return c.turn || c.level != plain }
 
-// base is what a claim counts for per reference GPU before any wait.
+// base is what a claim counts for per reference GPU before any wait. It is negative for an unpriced job, which
+// ranks below every bid.
 func (c claim) base() int64 {
+	if c.unpriced {
+		return int64(c.factor - aboveAllFactors)
+	}
 	return workload.MulDiv(int64(c.bid), int64(c.factor), int64(workload.One), workload.Down)
 }
 
 // worth is what one device counts for in the decision, gross per hour, when it
-// runs a job that brings money and could bring other at the best other use. Only
-// the surplus over that use is scaled: priority and deadline decide between
+// runs a job that brings money on a class. Only
+// the surplus over the best other use is scaled: priority and deadline decide between
 // jobs and never between a job and a coin; what loses against a coin counts for
-// its money alone. top is the greatest surplus of any job.
-func (c claim) worth(money market.Money, other, top workload.Rate) workload.Rate {
-	surplus := money.Net() - other
+// its money alone.
+func (c claim) worth(money market.Money, v *values, class int) workload.Rate {
+	surplus := v.gain(money, class)
 	if surplus < 0 {
 		return money.Gross
 	}
 	scaled := workload.Rate(workload.MulDiv(int64(surplus), int64(c.factor), int64(workload.One), workload.Down))
 	scaled -= workload.Rate(c.tie.Of(int64(scaled), workload.Down))
 	if c.level == critical {
-		scaled += workload.Rate(workload.MulDiv(int64(top), int64(urgencyMost), int64(workload.One), workload.Down))
+		scaled += workload.Rate(workload.MulDiv(int64(v.top), int64(urgencyMost), int64(workload.One), workload.Down))
 	}
-	return max(money.Gross+scaled-surplus, 0)
+	return max(money.Gross-money.Net()+v.others[class]+scaled, 0)
 }

@@ -110,8 +110,12 @@ func (r *Round) money() int64 { return r.objective() - r.uplift() }
 func (r *Round) worth() int64 {
 	b, sum := r.Board, r.objective()-r.hostedUplift()
 	for pos, f := range r.Result.Plan.Jobs {
-		if f != decide.None && b.queue.lifts(b.Problem.Jobs[pos]) {
+		switch {
+		case f == decide.None:
+		case b.queue.lifts(b.Problem.Jobs[pos]):
 			sum -= b.uplift(f)
+		case b.Problem.Offers[f].Unpaid:
+			sum -= b.surchargeOn(f)
 		}
 	}
 	return sum

@@ -84,6 +84,9 @@ func (eb *energyBuilder) demandWith(site workload.SiteName, load state.JobLoad) 
 		mining[i] = u.Use
 	}
 	jobs := lookahead.Use{Watts: load.Watts, Worth: workload.MulDiv(int64(load.Pays), 1000, max(load.Watts, 1), workload.Down)}
+	if eb.expectsOwnWork(site, load) { // It runs at any price, so the miners must leave it the energy.
+		jobs.Worth = maxEnergyMicro
+	}
 	return lookahead.NewDemand(eb.baseLoad(site), jobs, mining)
 }
 

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -179,7 +180,7 @@ func (dw *dwell) openForRoom() []bool {
 // topClaims finds the strongest claim on each group. It also opens the groups of several classes in which a gang waits for
 // power. Miners use its other racks meanwhile, and get no dwell that would outlast the curtailment.
 func (q *queue) topClaims(s *inventory, opened []bool) []int64 {
-	claims := make([]int64, len(s.groups))
+	claims := slices.Repeat([]int64{math.MinInt64}, len(s.groups))
 	for _, k := range q.kins {
 		head := k.members[0]
 		for gi, g := range s.groups {

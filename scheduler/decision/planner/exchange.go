@@ -92,7 +92,7 @@ func (xb *exchangeBuilder) exchangeFor(j *state.Job, m member) (exchange, bool) 
 		}
 		start := xb.filter.candidate(request, ci)
 		money := start.money
-		if xb.filter.refusing(start) != nil || (money.Net() < xb.values.others[ci] && m.level != guaranteed) {
+		if xb.filter.refusing(start) != nil || (xb.values.gain(money, ci) < 0 && m.level != guaranteed) {
 			continue
 		}
 		free, running := xb.onNodes(ci, request.nodes)
@@ -100,7 +100,7 @@ func (xb *exchangeBuilder) exchangeFor(j *state.Job, m member) (exchange, bool) 
 		if !ok {
 			continue
 		}
-		gain := workload.Rate(workload.MulDiv(int64(xb.queue.claims[m.id].worth(money, xb.values.others[ci], xb.values.top)), int64(width), 1, workload.Down))
+		gain := workload.Rate(workload.MulDiv(int64(xb.queue.claims[m.id].worth(money, xb.values, ci)), int64(width), 1, workload.Down))
 		loss, watts := workload.Rate(0), int64(0)
 		for _, v := range victims {
 			loss += v.loss
@@ -108,7 +108,7 @@ func (xb *exchangeBuilder) exchangeFor(j *state.Job, m member) (exchange, bool) 
 		for _, i := range devices {
 			watts += xb.View.OrderedWatts(xb.inventory.states[i])
 		}
-		if m.level != guaranteed && gain <= loss || !xb.takePower(ci, money.Watts*int64(width)-watts) {
+		if m.level != guaranteed && !xb.repays(m, victims, gain-loss) || !xb.takePower(ci, money.Watts*int64(width)-watts) {
 			continue
 		}
 		x := exchange{job: j.ID, class: ci, devices: devices, money: money}
@@ -200,9 +200,23 @@ func (v *values) lossOf(ps *paces, j *state.Job, a *state.Attempt, ci int) workl
 	}
 	cl := ps.claimOf(j)
 	money, _ := ps.training(ci, config.PayerOf(&j.Spec), ps.flexOf(j.Spec))
-	rate := workload.MulDiv(int64(cl.worth(money, v.others[ci], v.top)), int64(len(a.Devices)), 1, workload.Up)
-	kill := workload.MulDiv(ps.killMicro(ps.entryOf(j.ID), money), 60, ps.horizonMinutes(), workload.Up)
+	rate := workload.MulDiv(int64(cl.worth(money, v, ci)), int64(len(a.Devices)), 1, workload.Up)
+	kill := workload.MulDiv(ps.killMicro(ps.entryOf(j.ID), money, v.ownWork[ci]), 60, ps.horizonMinutes(), workload.Up)
 	return workload.Rate(min(rate, 1<<61) + min(kill, 1<<61))
+}
+
+// repays reports whether a job may take its victims' place for a net gain. Unpriced work has no money to compare, so
+// only rank counts where it takes part.
+func (xb *exchangeBuilder) repays(m member, victims []victim, net workload.Rate) bool {
+	rank, paid := xb.waitingRank(m.entry, false), false
+	for _, v := range victims {
+		e := xb.entryOf(v.id)
+		if (rank.unpriced || e.claim.unpriced) && !rank.outranks(xb.queue.runningRank(e)) {
+			return false
+		}
+		paid = paid || !e.claim.unpriced
+	}
+	return net > 0 || !paid
 }
 
 // cheapest returns the victims that a gang needs, and the gang's devices. It reports false if the gang needs none, or

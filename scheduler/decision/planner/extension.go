@@ -20,7 +20,7 @@ func claimsBase(v *state.View, now, wall workload.Instant) *base {
 func Overtaken(v *state.View, id workload.JobID, limit time.Duration, wall workload.Instant) workload.JobID {
 	j := v.Jobs.Ref(id)
 	a, runs := attemptOf(j)
-	if !runs || v.Keeps(legacy.ArrivalOrder) || j.Spec.Limits.Time == 0 || (limit != 0 && limit <= j.Spec.Limits.Time) {
+	if !runs || a.Passed != 0 || v.Keeps(legacy.ArrivalOrder) || j.Spec.Limits.Time == 0 || (limit != 0 && limit <= j.Spec.Limits.Time) {
 		return 0
 	}
 	b := claimsBase(v, a.Created, wall)

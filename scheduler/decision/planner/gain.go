@@ -74,7 +74,7 @@ func (r *Round) usages() (own, other baseline.Usage) {
 
 // runsForTarget reports whether a target asks for a job that does not pay for its energy. The other hall has no target.
 func (b *Board) runsForTarget(f int) bool {
-	if o := b.offering.offers[f]; o.money.Net() > -b.inventory.classes[o.class].idle.Energy {
+	if o := b.offering.offers[f]; o.money.Unpriced() || o.money.Net() > -b.inventory.classes[o.class].idle.Energy {
 		return false
 	}
 	for i, n := range b.rows {

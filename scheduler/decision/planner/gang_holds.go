@@ -14,6 +14,8 @@ import (
 type gangHolds struct {
 	holds    []hold         // the strongest claim first
 	admitted map[leeway]int // what they leave to weaker jobs; see backfill.go
+	// opened lists the held nodes that a weaker job may use, as they have free devices beside the gang's.
+	opened map[workload.JobID][]int
 }
 
 // gangHoldBuilder works the holds out.
@@ -28,6 +30,7 @@ type gangHoldBuilder struct {
 	values    *values
 
 	outbid map[stopRank][]int // It caches outbidDevices.
+	spare  map[int][]int      // It lists, by held node, the free devices that neither a hold nor an admitted job needs.
 	*gangHolds
 }
 
@@ -71,21 +74,30 @@ func (h hold) known() bool { return h.at < never }
 // or a cap keeps waiting keeps nobody else off. Each tenant has a share of the holds.
 func (rb *gangHoldBuilder) addHolds() {
 	var r *releases
+	var held []int
 	candidates, wants := rb.holdCandidates()
 	left := workload.ShareOut(maxHolds, wants)
 	for _, k := range candidates {
-		width := narrowest(k.spec.Gang)
 		if left[rb.shareOf(k)] == 0 {
 			continue
 		}
 		if r == nil {
 			r = rb.releases()
 		}
-		if h, ok := rb.holdFor(r, k, width); ok {
+		// The solver weighs a gang that can start now against the others.
+		if h, ok := rb.holdFor(r, k.members[0]); ok && (h.free < h.width || rb.queue.claims[h.by.id].first()) {
 			h.kept = r.kept(h)
 			r.take(h)
 			rb.holds = append(rb.holds, h.hold)
 			left[rb.shareOf(k)]--
+			held = append(held, rb.inventory.withWholeNodes(h.devices, h.nodes)...)
+		}
+	}
+	rb.spare = map[int][]int{}
+	slices.Sort(held)
+	for _, i := range slices.Compact(held) {
+		if node := rb.inventory.units[i].node; r.at[i] == 0 && !r.taken[i] {
+			rb.spare[node] = append(rb.spare[node], i)
 		}
 	}
 }
@@ -216,11 +228,10 @@ func (r *releases) compare(x, y int) int {
 	return x - y
 }
 
-// kept counts what a hold keeps from others: of a gang that asks for
-// shares of nodes all that is free there, or the share might be broken.
+// kept counts by class the free devices that a hold keeps from others.
 func (r *releases) kept(h chosen) map[int]int {
 	kept := map[int]int{}
-	for _, i := range r.inventory.withWholeNodes(h.devices, h.nodes) {
+	for _, i := range h.devices {
 		free := 0
 		if r.at[i] == 0 {
 			free = 1
@@ -236,20 +247,21 @@ type chosen struct {
 	devices []int
 }
 
-// holdFor finds the devices on which the head of a kind could start first.
-func (rb *gangHoldBuilder) holdFor(r *releases, k *kin, width int) (best chosen, found bool) {
-	m := k.members[0]
+// holdFor finds the devices on which a queued job could start first.
+func (rb *gangHoldBuilder) holdFor(r *releases, m member) (best chosen, found bool) {
+	spec := &m.entry.job.Spec
+	width := narrowest(spec.Gang)
 	request := rb.filter.request(rb.View.Jobs.Ref(m.id))
-	request.held, request.preempts, request.waits = rb.limitedDevices(k.key.tenant), true, true
+	request.held, request.preempts, request.waits = rb.limitedDevices(spec.Tenant), true, true
 	if _, refused := rb.filter.checkJob(request); refused {
 		return chosen{}, false
 	}
-	search := gangSearch{gangFit: rb.inventory.fitFor(k.spec.Gang, width).under(rb.headroom.atRest(), rb.paces.jobWatts(request.job))}
+	search := gangSearch{gangFit: rb.inventory.fitFor(spec.Gang, width).under(rb.headroom.atRest(), rb.paces.jobWatts(request.job))}
 	if request.bound {
 		search.nodes = rb.inventory.positions(request.nodes)
 	}
 	for gi, g := range rb.inventory.groups {
-		if len(g.devices) < width || !rb.inventory.trainsOn(k.spec, g) {
+		if len(g.devices) < width || !rb.inventory.trainsOn(spec, g) {
 			continue
 		}
 		search.maxWidths = rb.filter.maxWidths(request, g)
@@ -266,8 +278,8 @@ func (rb *gangHoldBuilder) holdFor(r *releases, k *kin, width int) (best chosen,
 				h = r.holdOn(later, m, search.perNode)
 			}
 		}
-		if h.free == width && !rb.queue.claims[m.id].first() {
-			return chosen{}, false // It can start now, so the solver weighs it against the others.
+		if h.free == width {
+			return h, true
 		}
 		if !found || h.at < best.at || (h.at == best.at && h.free > best.free) {
 			best, found = h, true

@@ -44,7 +44,7 @@ func TestAGangHoldsTheGPUsThatComeFreeFirst(t *testing.T) {
 		"behind another gang": {[]int{3, 2, 1}, 0, []hold{
 			{width: 3, free: 2, kept: map[int]int{0: 2}, at: freeAfterHours(1)}, {width: 2, kept: map[int]int{0: 0}, at: freeAfterHours(3)}}},
 		"a whole node":         {[]int{3}, 3, []hold{{width: 3, perNode: 3, nodes: []int{1}, free: 2, kept: map[int]int{0: 2}, at: freeAfterHours(2)}}},
-		"one GPU of each node": {[]int{2}, 1, []hold{{width: 2, perNode: 1, nodes: []int{0, 1}, free: 1, kept: map[int]int{0: 2}, at: freeAfterHours(1)}}},
+		"one GPU of each node": {[]int{2}, 1, []hold{{width: 2, perNode: 1, nodes: []int{0, 1}, free: 1, kept: map[int]int{0: 1}, at: freeAfterHours(1)}}},
 	} {
 		w := newWorld(t)
 		w.nodeBusyFor("n1", "g1", 3, 0, 3, 1)
@@ -102,6 +102,7 @@ func TestOnlyAGangThatCouldStartHoldsGPUs(t *testing.T) {
 func TestAJobWhoseTurnHasComeHoldsEvenFreeGPUs(t *testing.T) {
 	w := worldOfG1(t, 2)
 	w.submit("old", 1, "1")
+	w.overtake(2)
 	w.pass(turnAfter - time.Minute)
 	expect.Equal(t, "before its turn", w.holdsWithoutOwners(), nil)
 	w.pass(time.Minute)
@@ -139,4 +140,21 @@ func TestABoundGangHoldsTheNodesOfItsCheckpoint(t *testing.T) {
 	w.nodeBusyFor("n2", "g1", 2, 1)
 	w.submitBound(2, "1", "n1")
 	expect.Equal(t, "holds", w.holdsWithoutOwners(), []hold{{width: 2, kept: map[int]int{0: 0}, at: freeAfterHours(3)}})
+}
+
+func TestAGangOfSmallSharesLeavesTheRestOfItsNodes(t *testing.T) {
+	for _, perNode := range []int{0, 1} {
+		w := worldOfG1(t, 8)
+		w.submit("full", 8, "1", onOneNode)
+		w.run()
+		w.node("n2", "north", "g1", 8)
+		gang := w.submit("gang", 2, "1", gangPerNode(1))
+		w.pass(time.Minute)
+		w.submitSingles(8, "1", gangPerNode(perNode))
+		expect.Equal(t, "small jobs that start", len(w.run().Starts), 7)
+		w.settled()
+		w.finishOldest()
+		w.run()
+		w.wantPhase(workload.Active, gang)
+	}
 }

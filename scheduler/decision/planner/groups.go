@@ -183,7 +183,7 @@ func (s *inventory) wattsAboveIdle(segments []segment) (watts int64) {
 // surplus returns what some segments net beyond the best other use of their devices, per hour.
 func (v *values) surplus(segments []segment) (sum workload.Rate) {
 	for _, s := range segments {
-		sum += workload.Rate(s.width) * min(s.money.Net()-v.others[s.class], maxBidMicro)
+		sum += workload.Rate(s.width) * min(v.gain(s.money, s.class), maxBidMicro)
 	}
 	return sum
 }

@@ -247,6 +247,10 @@ func (d DecidedDevice) PowerPrices() (figures []workload.Figure) {
 func (d DecidedDevice) WhyNot(own market.Money, better DeviceUse) workload.Reason {
 	r, b := d.round, d.round.Board
 	gain, extra := better.Money.Net()-own.Net(), better.Money.Watts-own.Watts
+	if own.Unpriced() {
+		job := workload.FigJob.Of(int64(d.device.Assigned.Job))
+		return workload.Why(workload.CodeJob, job, workload.FigGain.Of(gain), workload.FigUnpriced.Of(1))
+	}
 	if why, ok := r.whyNeededForFloor(d.class, -extra, workload.FigGain.Of(gain)); ok {
 		return why
 	}

@@ -73,7 +73,7 @@ func (b *Board) bestPlace(spec workload.Spec) (class int, money market.Money, wi
 	for ci, c := range b.inventory.classes {
 		m, ok := b.paces.training(ci, config.PayerOf(&spec), 0)
 		fits := ok && b.inventory.trains(&spec, c) && len(b.inventory.groupOf(ci).devices) >= width
-		if fits && (class == decide.None || m.Net()-b.values.others[ci] > money.Net()-b.values.others[class]) {
+		if fits && (class == decide.None || b.values.gain(m, ci) > b.values.gain(money, class)) {
 			class, money = ci, m
 		}
 	}

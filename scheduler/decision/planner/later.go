@@ -83,6 +83,9 @@ func (l *later) whyWait(j *state.Job) (workload.Reason, bool) {
 	if l.free == nil || spec.Value.Deadline == 0 || spec.Limits.Time == 0 || spec.Value.Priority == workload.High {
 		return workload.Reason{}, false
 	}
+	if spec.Value.Priority != workload.Low && l.Policy.Unpriced(config.PayerOf(spec)) {
+		return workload.Reason{}, false // Own work starts at any price of power.
+	}
 	if t := l.Policy.Tenant(spec.Tenant); t != nil && (t.Guarantee > 0 || t.Borrow > 0) {
 		return workload.Reason{}, false // Its jobs could all compete for its limit in the same hours.
 	}
@@ -91,8 +94,8 @@ func (l *later) whyWait(j *state.Job) (workload.Reason, bool) {
 		if l.free[c.group] < width || !l.inventory.trains(spec, c) {
 			continue
 		}
-		if m, ok := l.paces.training(ci, config.PayerOf(spec), 0); ok && (best == decide.None || m.Net()-l.values.others[ci] > gain) {
-			best, gain, gross = ci, m.Net()-l.values.others[ci], m.Gross
+		if m, ok := l.paces.training(ci, config.PayerOf(spec), 0); ok && (best == decide.None || l.values.gain(m, ci) > gain) {
+			best, gain, gross = ci, l.values.gain(m, ci), m.Gross
 		}
 	}
 	if best == decide.None || l.costs[best] == nil || (j.Reason.Code != workload.CodeLater && (l.tight || l.free[l.inventory.classes[best].group] < 2*width)) {

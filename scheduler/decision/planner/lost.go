@@ -13,10 +13,14 @@ import (
 const restartSeconds = 60
 
 // killMicro is what stopping a running job loses: the time to save, the restart,
-// and the work since the last checkpoint that can be relied on.
-func (b *base) killMicro(e *jobEntry, money market.Money) int64 {
+// and the work since the last checkpoint that can be relied on. weight is that of own work on the job's class.
+func (b *base) killMicro(e *jobEntry, money market.Money, weight workload.Rate) int64 {
 	if b.outranked(e.job) {
 		return 0
+	}
+	if money.Unpriced() { // Its lost work only chooses among victims, and stays below one step of priority.
+		limit, lost := int64((weight/2).Over(int64(b.horizon()), workload.Down)), b.lostMillis(e)
+		return workload.MulDiv(min(limit, maxBidMicro), lost, lost+workload.HourMillis, workload.Up) * int64(e.width)
 	}
 	lost := int64(money.Gross.Over(b.lostMillis(e), workload.Up))
 	if b.terms.payback > 0 { // The solver spreads it over the horizon.

@@ -308,7 +308,7 @@ func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 		return state.Start{}, false
 	}
 	var places []offer
-	gain := func(f offer) workload.Rate { return f.money.Net() - b.values.others[f.class] }
+	gain := func(f offer) workload.Rate { return b.values.gain(f.money, f.class) }
 	for ci, c := range b.inventory.classes {
 		if o.classes[ci].free-o.classes[ci].kept < g.GPUs || !b.inventory.trains(&j.Spec, c) || c.key.slow {
 			continue

@@ -102,6 +102,9 @@ func (ps *paces) training(ci int, payer config.Payer, flex workload.PPM) (market
 	c := &ps.inventory.classes[ci]
 	micro := ps.sites.byName[c.site].micro
 	money, ok := market.JobMoney(ps.Policy.JobProfile(c.key.model), ps.step(ci, flex), ps.Policy.Price(payer, c.key.model), c.pue, micro)
+	if ok && ps.Policy.Unpriced(payer) {
+		money.UnpricedPace = ps.step(ci, flex).Pace()
+	}
 	return money.WithNode(c.nodeRise, micro), ok
 }
 

@@ -17,6 +17,8 @@ var passes = [][]pass{
 	{(*Round).fitMeasuredJobs},
 	{(*Round).putTargetsFirst},
 	{(*Round).checkStops},
+	{(*Round).shedOwnWork},
+	{(*Round).keepQueueOrder},
 	{(*Round).prepareForCaps},
 	{(*Round).relocateReplicas},
 	{(*Round).makeRoomForPilot},

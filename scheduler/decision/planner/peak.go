@@ -290,8 +290,8 @@ func (r *Round) tryAllSides(name workload.SiteName, solver solver) *Round {
 	return r
 }
 
-// crossForTargets exceeds the lines if that keeps a guarantee or a hosted machine, or brings a missed target closer. A line only saves
-// money, and these come before money.
+// crossForTargets exceeds the lines if that keeps a guarantee, a hosted machine or own work, or brings a missed target
+// closer. A line only saves money, and these come before money.
 func (r *Round) crossForTargets(solver solver) *Round {
 	sides := map[workload.SiteName]side{}
 	for name, p := range r.Board.energy.peaks { // Order does not matter for a set.
@@ -299,10 +299,12 @@ func (r *Round) crossForTargets(solver solver) *Round {
 			sides[name] = side{beyond: len(p.lines)}
 		}
 	}
-	if len(sides) == 0 || (!r.missesRow() && r.hostedResting() == 0 && r.guaranteesKept(r.Board) == len(r.Board.queue.owed)) {
+	served := !r.missesRow() && r.hostedResting() == 0 && r.guaranteesKept(r.Board) == len(r.Board.queue.owed)
+	if len(sides) == 0 || (served && !r.leavesOutOwnWork()) {
 		return r
 	}
-	return r.choose(r.decideWithSides(sides, solver), forMoney, false)
+	beyond := r.decideWithSides(sides, solver)
+	return r.choose(beyond, forMoney, r.compareOwnWork(beyond) < 0)
 }
 
 // shrinksTotal reports whether a round's lines stop work that would pay beside another round's, if no target asked
@@ -318,7 +320,9 @@ func (r *Round) shrinksTotal(o *Round) bool {
 	return false
 }
 
-func (r *Round) better(o *Round) *Round { return r.choose(o, forMoney, r.worth() < o.worth()) }
+func (r *Round) better(o *Round) *Round {
+	return r.choose(o, forMoney, cmp.Or(r.compareOwnWork(o), cmp.Compare(r.worth(), o.worth())) < 0)
+}
 
 // favouredSide returns the number of lines beyond which the result suggests the best plan.
 func (r *Round) favouredSide(p peak) int {

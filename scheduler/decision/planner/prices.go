@@ -32,10 +32,11 @@ func powerStep(capW int64) int64 {
 const whatIfLimit = 120_000
 
 // PowerPrices are those of the binding caps above a class; with -1, of all.
-// Fleets too large to decide again while a person waits have none.
+// Fleets too large to decide again while a person waits have none. Neither does power that decides about own work,
+// whose weight is no money.
 func (r *Round) PowerPrices(class int) []PowerPrice {
 	b := r.Board
-	if len(b.inventory.devices) > whatIfLimit {
+	if len(b.inventory.devices) > whatIfLimit || r.leavesOutOwnWork() {
 		return nil
 	}
 	var out []PowerPrice
@@ -46,6 +47,9 @@ func (r *Round) PowerPrices(class int) []PowerPrice {
 		asked := r.Result
 		asked.Binding = []decide.RowReport{bind}
 		for _, m := range solve.Marginals(&b.Problem, &asked, r.warm, decide.Budget{}, powerStep(bind.Limit)) {
+			if z := m.Index; b.hasOwnWork() && b.headroom.idle[z]+b.jobDraw(r.Result.Plan.Jobs)[z] > bind.Limit-m.Step {
+				m.LessOK, m.LessMicro = false, 0
+			}
 			out = append(out, PowerPrice{Zone: b.zones.name(m.Index), StepW: m.Step, More: workload.Rate(m.MoreMicro), Less: workload.Rate(m.LessMicro),
 				LessOK: m.LessOK, SaturatesW: m.Saturates})
 		}

@@ -267,7 +267,7 @@ func (p *proposer) findBlocked(s gangSearch) [][]int {
 func (v *values) onlyPaying(f *startFilter, request startRequest, g placementGroup, limits []int) []int {
 	paying := slices.Clone(limits)
 	for n, ci := range g.classes {
-		if f.candidate(request, ci).money.Net() < v.others[ci] {
+		if v.gain(f.candidate(request, ci).money, ci) < 0 {
 			paying[n] = 0
 		}
 	}

@@ -335,7 +335,9 @@ func (q *queue) standingReason(id workload.JobID) (workload.Reason, bool) {
 	if s.Kind > 1 {
 		figures = append(figures, workload.FigAmongItsKind.Of(int64(s.OfKind)), workload.FigAlike.Of(int64(s.Kind)))
 	}
-	if c.factor != workload.One {
+	if c.unpriced {
+		figures = append(figures, workload.FigUnpriced.Of(1))
+	} else if c.factor != workload.One {
 		figures = append(figures, workload.FigBidCounts.Of(c.factor))
 	}
 	figures = append(figures, workload.FigWaited.Of(time.Duration(c.waited)*time.Millisecond))

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// turnAfter is the wait after which a job goes before all bids. A job without a time limit counts as that long.
+	// turnAfter is the wait after which a job may get a turn. A job without a time limit counts as that long.
 	turnAfter = 24 * time.Hour
 	// tieStep is the part of its surplus that a job counts less than the equal job before it. It is just enough to break
 	// a tie in the solver. maxTieSteps keeps the sum at 1 %.
@@ -71,8 +71,10 @@ func stronger(x, y member) int {
 }
 
 // applyFairShare puts a job behind the waiting jobs of equal claim whose tenants have used less, until it has its turn.
+// Unpriced jobs have no other means to compete, so they share fairly in any cluster.
 func (q *queue) applyFairShare() {
-	if len(q.kins) < 2 || !q.gate.Shared() || q.terms.rule.JobsAtAnyPrice {
+	shares := func(k kin) bool { return q.gate.Shared() || k.members[0].entry.claim.unpriced }
+	if len(q.kins) < 2 || !slices.ContainsFunc(q.kins, shares) || q.terms.rule.JobsAtAnyPrice {
 		return
 	}
 	used := q.View.UseByWeight(q.Policy.Set, q.active, q.Now)
@@ -91,7 +93,7 @@ func (q *queue) applyFairShare() {
 	}
 	for _, k := range q.kins {
 		for n := range k.members {
-			if m := &k.members[n]; m.turn == 0 {
+			if m := &k.members[n]; m.turn == 0 && shares(k) {
 				m.behind, _ = slices.BinarySearch(uses[m.base], used[k.key.tenant])
 			}
 		}

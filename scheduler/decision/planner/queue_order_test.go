@@ -19,7 +19,11 @@ func TestAHeavyUserStandsBehindUntilItsTurn(t *testing.T) {
 	w.pass(turnAfter / 2)
 	expect.Equal(t, "first after half a day", w.composed().queue.byStrength[0].id, id+1)
 	w.pass(turnAfter / 2)
-	expect.Equal(t, "first after a day", w.composed().queue.byStrength[0].id, id)
+	expect.Equal(t, "first after a day in which nobody passed it", w.composed().queue.byStrength[0].id, id+1)
+	w.submit("waits-as-well", 1, "1", of("blue"))
+	w.node("n2", "north", "g1", 1)
+	w.run()
+	expect.Equal(t, "first once it was passed", w.composed().queue.byStrength[0].id, id)
 }
 
 func TestAWaitCountsAgainstTheTimeLimit(t *testing.T) {
@@ -64,12 +68,13 @@ func TestAnUpgradedClusterExtendsAnyJob(t *testing.T) {
 	}
 }
 
-func TestHigherBidsTakeNoGatheredGPUAfterTwoDays(t *testing.T) {
-	for waited, want := range map[time.Duration]workload.Phase{30 * time.Hour: workload.Active, 50 * time.Hour: workload.Queued} {
+func TestHigherBidsTakeNoGPUThatATurnHasGathered(t *testing.T) {
+	for waited, want := range map[time.Duration]workload.Phase{20 * time.Hour: workload.Active, 25 * time.Hour: workload.Queued} {
 		w := worldOfG1(t, 2)
 		w.submit("in-the-way", 1, "1", savesOften)
 		w.run()
 		w.submit("gang", 2, "1")
+		w.overtake(1)
 		w.pass(waited)
 		id := w.submit("rich", 1, "3")
 		w.run()

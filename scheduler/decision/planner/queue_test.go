@@ -60,7 +60,7 @@ func TestWorthNeverCrossesTheOtherUse(t *testing.T) {
 		"critical":          {gross: 3100, claim: claim{factor: workload.One, level: critical}, want: 3100 + 36_000},
 		"nothing to nobody": {gross: 0, claim: claim{factor: lowFactor}, want: 0},
 	} {
-		if got := tt.claim.worth(money(tt.gross), other, top); got != tt.want {
+		if got := tt.claim.worth(money(tt.gross), &values{others: []workload.Rate{other}, top: top}, 0); got != tt.want {
 			t.Errorf("%s: %d, want %d", name, got, tt.want)
 		}
 	}
@@ -591,12 +591,14 @@ func TestWaitingOnAnotherJobIsNotQueueing(t *testing.T) {
 func TestADayOfWaitingIsWorthTheBestBid(t *testing.T) {
 	w := twoMiningNodes(t)
 	old := w.submit("old", 1, "1")
+	w.overtake(4)
 	w.pass(turnAfter)
 	weak, strong := w.submit("weak", 1, "2"), w.submit("strong", 1, "3")
 	b := w.composed()
 	expect.Equal(t, "ranks", b.queue.kinAt, map[workload.JobID]int{old: 0, strong: 1, weak: 2})
 	expect.Equal(t, "asked", b.queue.asked, []workload.JobID{old, weak, strong})
-	expect.Equal(t, "the best surplus over mining", *b.values, values{others: []workload.Rate{15_000}, top: 3e6 - 30_000})
+	expect.Equal(t, "the best surplus over mining", b.values.top, 3e6-30_000)
+	expect.Equal(t, "the net of mining", b.values.others, []workload.Rate{15_000})
 	expect.Equal(t, "cut", b.queue.cut, false)
 }
 

@@ -342,7 +342,7 @@ func (r *Round) ceilingWithoutRoom(cell int) string {
 		}
 		more := decide.Plan{Cells: slices.Clone(r.Result.Plan.Cells), Jobs: r.Result.Plan.Jobs}
 		more.Cells[cell].Enter++
-		if b.amountOf(row, more, b.claimed) > max(row.Limit, b.amountOf(row, r.Result.Plan, b.claimed)) {
+		if b.amountOf(row, more, b.rowRevenue) > max(row.Limit, b.amountOf(row, r.Result.Plan, b.rowRevenue)) {
 			return b.rows[i].name
 		}
 	}
@@ -369,7 +369,7 @@ func (b *Board) bidFor(j *state.Job, l solve.Line) workload.Rate {
 func (r *Round) whyTrains(f int) workload.Reason {
 	o := r.Board.offering.offers[f]
 	other, net := r.Board.mining.bestOther(o.class, decide.Use{Kind: decide.UseJob, Index: decide.None})
-	if less := net - o.money.Net(); less > 0 {
+	if less := net - o.money.Net(); less > 0 && !o.money.Unpriced() {
 		if target := r.floorOver(f); target != "" {
 			return workload.Why(workload.CodeTarget, append(r.Board.paces.figures(o), workload.FigTarget.Of(target), workload.FigInsteadOf.Of(r.Board.mining.nameOf(other)),
 				workload.FigGivesUp.Of(less))...)
@@ -380,7 +380,11 @@ func (r *Round) whyTrains(f int) workload.Reason {
 
 // figures are what an offer brings and costs, as parts of a reason.
 func (ps *paces) figures(o offer) []workload.Figure {
-	return append([]workload.Figure{workload.FigPays.Of(o.money.Gross), workload.FigEnergy.Of(o.money.Energy), workload.FigDevices.Of(int64(o.width))}, ps.limitFigures(o)...)
+	figures := []workload.Figure{workload.FigPays.Of(o.money.Gross), workload.FigEnergy.Of(o.money.Energy), workload.FigDevices.Of(int64(o.width))}
+	if o.money.Unpriced() {
+		figures = append(figures, workload.FigUnpriced.Of(1))
+	}
+	return append(figures, ps.limitFigures(o)...)
 }
 
 // whyRuns says why a running job goes on: it pays best where it is, or why it
@@ -389,7 +393,7 @@ func (r *Round) whyRuns(pos int) workload.Reason {
 	f := r.Board.Problem.Jobs[pos].Current
 	o := r.Board.offering.offers[f]
 	_, net := r.Board.mining.bestOther(o.class, decide.Use{Kind: decide.UseJob, Index: decide.None})
-	if gain := net - o.money.Net(); gain > 0 {
+	if gain := net - o.money.Net(); gain > 0 && !o.money.Unpriced() {
 		return r.whyKept(r.Board.offering.jobs[pos], gain)
 	}
 	return r.whyTrains(f)

@@ -155,7 +155,10 @@ func (w *Waiting) weigh(j *state.Job, f int) obstacle {
 		return obstacle{b.whyDwell(j), o.rank}
 	}
 	bid := workload.FigBidsPerGPU.Of(b.Policy.Bid(j.Spec))
-	switch {
+	switch unpriced := b.Problem.Offers[f].Unpaid; {
+	case unpriced && o.rank == rankUnopposed:
+		o.why = workload.Why(workload.CodeQueue)
+	case unpriced:
 	case o.rank == rankPrice:
 		o.why.Figures = append(o.why.Figures, w.bidFigures(j, f)...)
 	case w.priceLine(f).Shortfall > 0:
@@ -297,15 +300,19 @@ func (b *Board) gainOf(f int) workload.Rate {
 func (w *Waiting) bidFigures(j *state.Job, f int) []workload.Figure {
 	b := w.Round.Board
 	bid := b.Policy.Bid(j.Spec)
+	figures := []workload.Figure{workload.FigBidsPerGPU.Of(bid)}
 	if ask := b.bidFor(j, w.priceLine(f)); ask > bid {
-		return []workload.Figure{workload.FigBidsPerGPU.Of(bid), workload.FigPricesAsk.Of(ask)}
+		figures = append(figures, workload.FigPricesAsk.Of(ask))
 	}
-	return []workload.Figure{workload.FigBidsPerGPU.Of(bid)}
+	return figures
 }
 
 // priceLine returns what a job's GPUs and power cost in the place of an offer, at the solver's prices.
 func (w *Waiting) priceLine(f int) solve.Line {
 	o := w.Round.Board.Problem.Offers[f]
+	if w.hasOwnWork { // The solver's prices then hold weights, which nobody pays.
+		return w.Round.Board.tariffLine(f)
+	}
 	for _, line := range w.solverLines(solve.Query{Device: true, Class: o.Class, Cell: decide.None, Job: o.Job}) {
 		if line.Code == solve.CodeBid {
 			return line

@@ -127,7 +127,7 @@ const clearLead = workload.One + workload.One/20
 func (r *Round) isOutbidForPower(f, zone int) bool {
 	b := r.Board
 	own := b.Problem.Offers[f]
-	if b.Problem.Zones[zone].CapW != b.headroom.capW[zone] {
+	if own.Unpaid || b.Problem.Zones[zone].CapW != b.headroom.capW[zone] {
 		return false
 	}
 	for _, s := range b.zoneShares(b.Problem.SegmentsOf(f)) {
@@ -142,7 +142,7 @@ func (r *Round) isOutbidForPower(f, zone int) bool {
 		}
 		rival := b.Problem.Offers[placed]
 		pays := workload.MulDiv(rival.NetMicroPerHour, own.WattsMeter, max(rival.WattsMeter, 1), workload.Down)
-		return pays <= clearLead.Of(own.NetMicroPerHour, workload.Up)
+		return rival.Unpaid || pays <= clearLead.Of(own.NetMicroPerHour, workload.Up)
 	})
 }
 

@@ -21,6 +21,8 @@ type Waiting struct {
 	free      map[int]freeGPUs             // by class
 	jobDraw   []int64                      // by zone; see Board.jobDraw
 	closed    map[kinKey][]workload.Figure // see closedNodesFor
+
+	hasOwnWork bool // An unpriced job is on the board.
 }
 
 // Why returns a queued job's reason. It reports false for a job that the round starts or did not consider, and while
@@ -54,10 +56,14 @@ func (w *Waiting) obstacleOf(id workload.JobID) (obstacle, bool) {
 	}
 	if w.found == nil {
 		w.found, w.free, w.jobDraw = map[workload.JobID]obstacle{}, map[int]freeGPUs{}, b.jobDraw(r.Result.Plan.Jobs)
+		w.hasOwnWork = b.hasOwnWork()
 	}
 	o := w.findObstacle(b.View.Jobs.Ref(id))
 	if o.why.Code == workload.CodeNoFit {
 		o.why.Figures = slices.Concat(o.why.Figures, w.closedNodesFor(b.View.Jobs.Ref(id)))
+	}
+	if isAboutPrice(o.why.Code) {
+		o.why = b.withCure(o.why, b.View.Jobs.Ref(id))
 	}
 	w.found[id] = o // keepsStart asks about another job, which must not come back to this one.
 	if has(o.why, workload.FigStartsBy) && !w.keepsStart(o.why) {
@@ -169,7 +175,8 @@ func (b *Board) isOutdated(recorded, why workload.Reason) bool {
 	if tellsOtherwise(recorded, why) || oldHolder != newHolder || dataMoved {
 		return true
 	}
-	for _, place := range []workload.TextFigure{workload.FigZone, workload.FigDrained, workload.FigFaulty, workload.FigFilesOn} {
+	for _, place := range []workload.TextFigure{workload.FigZone, workload.FigDrained, workload.FigFaulty, workload.FigFilesOn,
+		workload.FigTenantWithoutPrice, workload.FigCustomerWithoutPrice, workload.FigKeptBehaviour} {
 		if recorded.Text(place) != why.Text(place) {
 			return true
 		}

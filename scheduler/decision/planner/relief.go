@@ -160,9 +160,8 @@ func (r *Round) weighOffers(solver solver) *Round {
 	return r
 }
 
-// most is what the devices of a site that are decided on could draw together;
-// root is the zone of the site.
-func (s *inventory) most(p *decide.Problem, name workload.SiteName, root int) int64 {
+// maxWatts returns the highest draw of one device of each class.
+func (s *inventory) maxWatts(p *decide.Problem) []int64 {
 	peak := make([]int64, len(s.classes))
 	for i, c := range s.classes {
 		peak[i] = c.idle.Watts
@@ -178,7 +177,13 @@ func (s *inventory) most(p *decide.Problem, name workload.SiteName, root int) in
 	for _, part := range p.Segments {
 		peak[part.Class] = max(peak[part.Class], part.WattsMeter/part.Width)
 	}
-	sum := int64(0)
+	return peak
+}
+
+// most is what the devices of a site that are decided on could draw together;
+// root is the zone of the site.
+func (s *inventory) most(p *decide.Problem, name workload.SiteName, root int) int64 {
+	peak, sum := s.maxWatts(p), int64(0)
 	for i, c := range s.classes {
 		if c.site == name {
 			sum += peak[i] * int64(len(c.devices))

@@ -94,7 +94,7 @@ func (r *Round) keepReplicas(solver solver) *Round {
 		if len(missing) == 0 {
 			break
 		}
-		var rank int64
+		rank := b.rankOf(missing[0])
 		for _, id := range missing {
 			rank = max(rank, b.rankOf(id))
 		}

@@ -55,7 +55,7 @@ func (b *Board) placeNewWindow(j state.Job) (reservation, market.Money, error) {
 			offers = append(offers, offer{class: ci, money: money})
 		}
 	}
-	gain := func(o offer) workload.Rate { return o.money.Net() - b.values.others[o.class] }
+	gain := func(o offer) workload.Rate { return b.values.gain(o.money, o.class) }
 	slices.SortStableFunc(offers, func(x, y offer) int { return cmp.Compare(gain(y), gain(x)) })
 	from, until := j.Spec.Window()
 	most, tried := 0, map[int]bool{}

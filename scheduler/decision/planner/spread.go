@@ -58,7 +58,7 @@ func (ob *offerBuilder) spreadPlaces(pos int, allowed []candidate, siblings map[
 		local = ob.numbers.local[pos]
 	}
 	for i, c := range allowed {
-		gain := c.money.Net() - ob.values.others[c.class]
+		gain := ob.values.gain(c.money, c.class)
 		for node, vacant := range ob.vacancy(c.class, c.pinned != nil).byNode {
 			if free := vacant - ob.promised[node]; gain > 0 && free >= c.width && (local == nil || contains(local, node)) {
 				places = append(places, spreadPlace{candidate: i, node: node, siblings: siblings[node], free: free, gain: gain})

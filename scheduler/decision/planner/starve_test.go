@@ -13,12 +13,10 @@ import (
 
 // TestNothingStarves lets jobs that pay better arrive for ever, by a third more
 // work than the fleet can do, and holds the wait of a cheap one of low priority
-// against its bound: what arrives more than turnAfter after it stands behind
-// it, so that it waits no longer than the work takes that came before.
+// against its bound: after turnAfter, it waits only for the job that runs.
 func TestNothingStarves(t *testing.T) {
 	const run, step = 2 * time.Hour, 30 * time.Minute
-	const before = 1 + turnAfter/(3*step) + 1 // the one that runs, and one every three steps
-	const bound = before*run + 2*step
+	const bound = turnAfter + run + 2*step
 	longest := time.Duration(0)
 	for seed := range uint64(6) {
 		rng := rand.New(rand.NewPCG(seed, 7))

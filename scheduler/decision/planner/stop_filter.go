@@ -54,12 +54,26 @@ func (b *Board) jobsFit() bool {
 // prices caches priceOfRoom.
 func (b *Board) outbidsMiners(f int, prices map[int64]int64) bool {
 	o := &b.Problem.Offers[f]
+	if o.Unpaid {
+		return true
+	}
 	room, known := prices[o.WattsMeter]
 	if !known {
 		room = b.priceOfRoom(o.WattsMeter)
 		prices[o.WattsMeter] = room
 	}
+	return b.surplusAfterSurcharge(f) > room
+}
+
+// surplusAfterSurcharge returns what an offer nets beyond the other uses of its devices, at the whole price of power.
+func (b *Board) surplusAfterSurcharge(f int) int64 {
+	return int64(b.values.surplus(b.offering.offers[f].segments())) - b.surchargeOn(f)
+}
+
+// surchargeOn returns what quotas, demand charges and the grid's offers add to the cost of an offer's energy, per hour.
+func (b *Board) surchargeOn(f int) int64 {
+	o := &b.Problem.Offers[f]
 	class := &b.inventory.classes[o.Class]
 	surcharge := max(b.Problem.Zones[class.key.zone].EnergyMicroPerKWh-b.sites.byName[class.site].micro, 0)
-	return int64(b.values.surplus(b.offering.offers[f].segments())-market.EnergyRate(o.WattsMeter, surcharge)) > room
+	return int64(market.EnergyRate(o.WattsMeter, surcharge))
 }

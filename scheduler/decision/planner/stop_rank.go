@@ -23,10 +23,14 @@ type stopRank struct {
 	payback workload.Instant
 	// passed is the value up to which a running job has rightly gone first, by its turn or a near deadline.
 	passed int64
+	// unpriced marks the owner's own work. priority is the factor by which a needed replica is compared with it.
+	unpriced bool
+	priority workload.PPM
 }
 
 func ownRank(e *jobEntry, c claim) stopRank {
-	return stopRank{level: c.level, value: claim{bid: c.bid, factor: e.claim.factor}.base(), replica: e.replica && !e.spare}
+	c.factor = e.claim.factor
+	return stopRank{level: c.level, value: c.base(), replica: e.replica && !e.spare, unpriced: c.unpriced, priority: c.factor}
 }
 
 func (b *base) waitingRank(e *jobEntry, covered bool) stopRank {
@@ -36,7 +40,7 @@ func (b *base) waitingRank(e *jobEntry, covered bool) stopRank {
 	rank := ownRank(e, b.ownClaimFrom(e.claim, e.job))
 	rank.payback = b.horizon()
 	rank.extra = b.extraReplicas[e.id] && !b.View.Keeps(legacy.PatientReplicas)
-	if rank.level == plain && e.job.Spec.Limits.Time > 0 {
+	if rank.level == plain && !rank.unpriced && e.job.Spec.Limits.Time > 0 {
 		rank.payback = min(rank.payback, max(runLeft(e.job, b.Wall), 1))
 	}
 	return rank
@@ -44,13 +48,17 @@ func (b *base) waitingRank(e *jobEntry, covered bool) stopRank {
 
 func (q *queue) runningRank(e *jobEntry) stopRank {
 	c := q.ownClaimFrom(e.claim, e.job)
+	c.unpriced = c.unpriced && e.attempt.Unpriced // If its price was withdrawn, it ranks as a bid of 0.
 	rank := ownRank(e, c)
 	if q.owed[e.id] {
 		rank.level = guaranteed
 	}
 	rank.unsaved = !e.replica && int64(e.unsaved.at(q.Now)) > maxUnsaved.Milliseconds()
-	rank.passed = max(c.base(), int64(e.attempt.Passed))
-	if c.turn && !q.View.Has(state.FeatureStopCauses) { // The log cannot say whom it has passed.
+	rank.passed = c.base()
+	if e.attempt.Passed != 0 {
+		rank.passed = max(rank.passed, int64(e.attempt.Passed))
+	}
+	if int64(c.waited) >= turnAfter.Milliseconds() && !e.replica && !q.View.Has(state.FeatureStopCauses) { // The log cannot say whom it has passed.
 		rank.passed = maxBidMicro
 	}
 	return rank
@@ -61,6 +69,8 @@ func (s stopRank) outranks(victim stopRank) bool {
 	switch {
 	case victim.level == guaranteed:
 		return false
+	case victim.unpriced && s.level != guaranteed:
+		return s.outranksOwnWork(victim)
 	case s.level == critical && victim.replica:
 		return s.value >= victim.value
 	case s.level != victim.level:
@@ -71,6 +81,20 @@ func (s stopRank) outranks(victim stopRank) bool {
 		return s.value >= victim.value
 	}
 	return s.value > victim.passed
+}
+
+// outranksOwnWork is outranks for an unpriced victim. A needed replica treats it as an equal bid. Other work stops it only
+// at low priority.
+func (s stopRank) outranksOwnWork(victim stopRank) bool {
+	switch {
+	case victim.priority < workload.One && s.value > victim.passed:
+		return true
+	case !s.replica || victim.replica:
+		return false
+	case s.extra && victim.unsaved:
+		return s.priority > victim.priority
+	}
+	return s.priority >= victim.priority
 }
 
 // compare orders waiting jobs, the higher rank last.
@@ -84,17 +108,18 @@ func (b *base) horizon() workload.Instant { return workload.Instant(b.horizonMin
 // payback is the time in which the board's stops must repay their lost work.
 func (b *base) payback() workload.Instant { return cmp.Or(b.terms.payback, b.horizon()) }
 
-// passedBy returns the highest bid x priority that a starting job passes by its turn, or 0. Without that record, those
-// jobs would stop it at once.
+// passedBy returns the highest bid x priority that a starting job passes by its turn, and at least its own. Without that
+// record, those jobs would stop it at once. It returns 0 for a start without a turn.
 func (r *Round) passedBy(pos int) (passed workload.Rate) {
 	b := r.Board
 	own := b.queue.claims[b.offering.jobs[pos]]
 	if !own.turn || !b.View.Has(state.FeatureStopCauses) {
 		return 0
 	}
+	passed = workload.Rate(own.base())
 	for _, k := range b.queue.kins {
 		last := k.members[len(k.members)-1]
-		if last.base > own.base() && !r.Places(last.id) && b.inventory.trains(k.spec, b.inventory.classes[r.offerOf(pos).class]) {
+		if last.base > own.base() && last.base != 0 && !r.Places(last.id) && b.inventory.trains(k.spec, b.inventory.classes[r.offerOf(pos).class]) {
 			passed = max(passed, workload.Rate(last.base))
 		}
 	}

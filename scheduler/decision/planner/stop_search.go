@@ -169,7 +169,7 @@ func (s *stopSearch) serveRanks(pinned *Round) *Round {
 		narrow := stopTerms{successors: map[workload.JobID]bool{}, exclusive: true, payback: rank.payback}
 		for _, id := range b.queue.asked {
 			own := b.waitingRank(b.entryOf(id), b.queue.owed[id])
-			narrow.successors[id] = own.compare(rank) >= 0 && own.payback >= rank.payback
+			narrow.successors[id] = own.compare(rank) >= 0 && own.payback >= rank.payback && !s.lacksReplicaRank(own, rank)
 		}
 		trial := s.try(narrow, func(e *jobEntry) bool { return rank.outranks(b.queue.runningRank(e)) })
 		starts := trial.startingIDs()
@@ -179,6 +179,15 @@ func (s *stopSearch) serveRanks(pinned *Round) *Round {
 		return s.fill(trial)
 	}
 	return s.serveGuarantees(pinned)
+}
+
+// lacksReplicaRank reports whether a job must stay out of a needed replica's trial, as it may not stop that replica's unpriced
+// victims, whatever it bids.
+func (s *stopSearch) lacksReplicaRank(own, trial stopRank) bool {
+	if !trial.replica || own.replica || own.level == guaranteed {
+		return false
+	}
+	return slices.ContainsFunc(s.first.activeJobs, func(e *jobEntry) bool { return e.claim.unpriced })
 }
 
 // serveGuarantees allows the proposed stops for covered jobs that no trial could start. A minimum may need other jobs on the
@@ -236,7 +245,8 @@ func (s *stopSearch) ranksToTry(pinned *Round) []stopRank {
 		}
 	}
 	ranks := slices.SortedFunc(maps.Keys(proposed), func(x, y stopRank) int {
-		return cmp.Or(workload.CompareBool(proposed[y], proposed[x]), y.compare(x), cmp.Compare(y.payback, x.payback))
+		return cmp.Or(workload.CompareBool(proposed[y], proposed[x]), y.compare(x), cmp.Compare(y.payback, x.payback),
+			cmp.Compare(y.priority, x.priority))
 	})
 	return ranks[:min(len(ranks), maxRanksTried)]
 }

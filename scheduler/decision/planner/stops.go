@@ -53,6 +53,10 @@ func preemptedBy(figures ...workload.Figure) workload.Reason {
 	return workload.Why(workload.CodePreempted, figures...)
 }
 
+func (b *Board) preemptedByCap(zone int) workload.Reason {
+	return preemptedBy(b.whyCapped(zone).Without(workload.FigLoweredSince, workload.FigUntil).Figures...)
+}
+
 // exceedsLimit reports whether a victim could not go on beside the jobs that stay, even if nothing started or mined.
 func (c *stopCheck) exceedsLimit(id workload.JobID) (workload.Reason, bool) {
 	b := c.Board
@@ -67,7 +71,7 @@ func (c *stopCheck) exceedsLimit(id workload.JobID) (workload.Reason, bool) {
 		}
 	}
 	if why, zone := b.whyNoPower(b.View.Jobs.Ref(id), segments, c.keptDraw); why.Code == workload.CodeCap {
-		return preemptedBy(b.whyCapped(zone).Without(workload.FigLoweredSince, workload.FigUntil).Figures...), true
+		return b.preemptedByCap(zone), true
 	}
 	for i, row := range b.Problem.Rows {
 		if row.Kind == decide.RowTenant && row.Tenant == b.Problem.Jobs[pos].Tenant && c.keptDevicesWith(pos) > row.Limit {
@@ -127,7 +131,7 @@ func (c *stopCheck) takesGuaranteedRoom(victim *jobEntry) bool {
 func (c *stopCheck) losesMoney(id workload.JobID) bool {
 	b := c.Board
 	pos, offered := b.offering.jobAt[id]
-	if !offered || c.wouldBeReplaced(pos) {
+	if !offered || b.offering.entries[pos].claim.unpriced || c.wouldBeReplaced(pos) {
 		return false
 	}
 	job := b.Problem.Jobs[pos]

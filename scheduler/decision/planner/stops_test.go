@@ -103,8 +103,8 @@ func TestNoLowerBidTakesANeededReplicaByItsDeadline(t *testing.T) {
 
 func TestATurnOutlastsOnlyTheBidsThatItPassed(t *testing.T) {
 	w := worldOfG1(t, 1)
-	w.submit("first", 1, "3")
 	cheap := w.submit("cheap", 1, "1", savesOften)
+	w.submit("first", 1, "3")
 	w.run()
 	w.pass(turnAfter)
 	w.submit("passed", 1, "3")

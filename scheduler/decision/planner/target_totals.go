@@ -173,6 +173,9 @@ func (b *Board) paid(f int) int64 { return b.offering.offers[f].paid() }
 // claimed returns an offer's revenue as the solver sees it, with its uplifts.
 func (b *Board) claimed(f int) int64 { return b.Problem.Offers[f].NetMicroPerHour }
 
+// rowRevenue returns what the solver's rows count as an offer's revenue.
+func (b *Board) rowRevenue(f int) int64 { return b.Problem.Offers[f].Revenue() }
+
 // amountOf sums the work of a plan that a row of an amount counts.
 func (b *Board) amountOf(row decide.Row, plan decide.Plan, revenue func(offer int) int64) (sum int64) {
 	for k, cell := range plan.Cells {

@@ -12,7 +12,7 @@ type Tenant struct {
 	Borrow         int                   `json:"borrow,omitempty" doc:"borrow,gpus,=0 GPU,devices that the tenant may use beyond the guarantee; with guarantee and borrow both 0 there is no limit"`
 	Budget         *Amount               `json:"budget,omitempty" doc:"budget,per:month,no limit,the spending limit of the tenant's jobs in a calendar month; a job that could exceed it waits, and running jobs continue; replicas stop once it is used up"`
 	TransferPrice  *Amount               `json:"transfer_price,omitempty" doc:"transferPrice,per:GPU-h,nothing,the price of a GPU-hour until prices names one"`
-	Billing        string                `json:"billing,omitempty" since:"12" doc:"billing,enum:internal|customer,internal with a transferPrice; otherwise customer,who pays for the tenant's jobs: reports show internal charges apart from money that customers pay"`
+	Billing        string                `json:"billing,omitempty" since:"12" doc:"billing,enum:internal|customer,internal with a transferPrice; otherwise customer,who pays for the tenant's jobs: reports show internal charges apart from money that customers pay; jobs need neither a bid nor a price with internal, or in the tenant default unless it says customer"`
 	Prices         []TenantPrices        `json:"prices,omitempty" since:"15" doc:"prices,,none,the agreed prices, in order of date; an entry changes only the prices that it names"`
 	Users          []User                `json:"users,omitempty" doc:"users,,none,the accounts that the tenant's jobs may use on the nodes"`
 	Isolation      workload.Profile      `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,=training,the isolation profile of the tenant's jobs; a job may tighten it"`

@@ -17,6 +17,8 @@ type Rules struct {
 	UpgradedFrom int
 	// ScalesPrices says that legacy.ScaledPrices holds, or that some server knows no other way.
 	ScalesPrices bool
+	// RunsUnpriced says that every server knows unpriced jobs, and that legacy.RequiredBids does not hold.
+	RunsUnpriced bool
 	// At selects the dated prices of tenants.
 	At workload.Instant
 }

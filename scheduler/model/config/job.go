@@ -89,7 +89,7 @@ type jobCheckpoint struct {
 }
 
 type jobValue struct {
-	Bid      Amount           `doc:"bid,per:GPU-h,the tenant's price,the price of one GPU-hour (on the reference model if the tenant has no price), within the Tenant's limits.minBid and maxBid"`
+	Bid      Amount           `doc:"bid,per:GPU-h,the tenant's price; your own work needs none,the price of one GPU-hour (on the reference model if the tenant has no price), within the Tenant's limits.minBid and maxBid"`
 	Deadline workload.Instant `doc:"deadline,instant,none,the time by which a run of limits.time must end; the job gains urgency as the deadline nears, if the Tenant's limits.urgency allows; unless its priority is high, the job may wait for cheaper hours"`
 	Priority string           `doc:"priority,enum:low|normal|high,=normal,the job's weight: high counts twice, low half; the Tenant's limits.maxPriority bounds it"`
 	Flex     workload.PPM     `doc:"flex,share,=0%,the acceptable slowdown while power is short; Sluice slows jobs with flex first"`

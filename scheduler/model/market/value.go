@@ -16,7 +16,12 @@ type Money struct {
 	Watts int64
 	Levy  int64 // the part of the price of a kWh that falls on this use alone
 	Node  int64 // the part of Watts that the device's node draws itself
+	// UnpricedPace is the share of its full speed at which an unpriced job runs. It is 0 for any other use.
+	UnpricedPace workload.PPM
 }
+
+// Unpriced reports whether the use is a job of the owner's own, which runs although it earns nothing.
+func (m Money) Unpriced() bool { return m.UnpricedPace > 0 }
 
 // WithNode adds a share of a node's own draw, in watts at the meter, and its cost.
 func (m Money) WithNode(watts, microPerKWh int64) Money {

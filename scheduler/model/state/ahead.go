@@ -110,6 +110,9 @@ func Fork(v *View, past []ledger.Hour, at workload.Instant) *State {
 // take no time.
 func ForkUnbooked(v *View, at workload.Instant) *State {
 	s := v.copy()
+	if s.Schema < SchemaVersion { // A raise would keep the earlier behaviours too.
+		s.Upgrade.From = cmp.Or(s.Upgrade.From, s.Schema)
+	}
 	s.memo, s.JobLoads, s.At, s.Schema = newMemo(), nil, max(at, v.At), SchemaVersion
 	s.Requests, s.RequestOrder = map[string]Request{}, nil
 	s.Waiting, s.Finished = slices.Clone(v.Waiting), slices.Clone(v.Finished)

@@ -64,7 +64,7 @@ func (s *State) start(st Start) {
 	last, _ := j.Current()
 	a := Attempt{Number: last.Number + 1, Phase: workload.Reserved, Epoch: workload.Epoch(s.Index), Created: s.At,
 		Freed: make([]bool, n), Up: make([]bool, n), Done: make([]bool, n), Reason: st.Reason,
-		Grace: j.Grace(s.Policy.Cluster().MaxGrace), Passed: st.Passed}
+		Grace: j.Grace(s.Policy.Cluster().MaxGrace), Passed: st.Passed, Unpriced: s.Unpriced(&j.Spec)}
 	a.Inputs, _ = s.InputsOf(&j.Spec)
 	s.fallBack(&j)
 	for rank, seat := range st.Devices {

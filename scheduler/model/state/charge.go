@@ -12,6 +12,11 @@ import (
 // Bid returns what a job counts for and pays per GPU-hour, within the limits of its tenant.
 func (s *State) Bid(spec workload.Spec) workload.Rate { return s.Rules().Bid(spec) }
 
+// Unpriced reports whether a job is the owner's own work under the present policy.
+func (s *State) Unpriced(spec *workload.Spec) bool {
+	return spec.Value.Bid == 0 && s.Rules().Unpriced(config.PayerOf(spec)) // The first test spares most jobs the rules.
+}
+
 // Runs reports whether the job has an attempt that holds devices and was not told to stop.
 func (j Job) Runs() bool {
 	a, tried := j.Current()

@@ -23,6 +23,7 @@ func (s *State) RulesOf(written *config.Set) config.Rules {
 		At:                s.At,
 	}
 	rules.ScalesPrices = !s.Has(FeatureCustomers) || rules.Keeps(legacy.ScaledPrices)
+	rules.RunsUnpriced = s.Has(FeatureUnpricedJobs) && !rules.Keeps(legacy.RequiredBids)
 	return rules
 }
 

@@ -137,4 +137,6 @@ const (
 	FeatureCustomers    Feature = Version15 // Machines have owners, and tenants have statements.
 	FeatureAppliedRigs  Feature = Version15 // The Site of a Rig records the file that was last applied.
 	FeatureOwnDraws     Feature = Version15 // A miner's draw follows its own mode and rate, also in its node's plan.
+
+	FeatureUnpricedJobs Feature = Version16 // The owner's jobs run without a price, and an attempt records that it began so.
 )

@@ -345,8 +345,11 @@ type Attempt struct {
 	Preempted bool `json:"preempted,omitempty"`
 	// Cause is set if a round has chosen the stop; see StopCause.
 	Cause StopCause `json:"cause,omitempty"`
-	// Passed is the highest bid x priority that its turn let it pass. No bid up to that stops it.
+	// Passed is 0 unless it started by its turn. It is then the highest bid x priority that the turn let it pass, or
+	// its own. No bid up to that stops it. Unpriced jobs rank below 0.
 	Passed workload.Rate `json:"passed,omitempty"`
+	// Unpriced says that it started as the owner's own work; see config.Rules.Unpriced.
+	Unpriced bool `json:"unpriced,omitempty"`
 	// Grace is how long it gets to save itself. It is fixed at the start, as its
 	// shims count with it for as long as they run.
 	Grace time.Duration `json:"grace,omitempty"`

@@ -93,6 +93,12 @@ func Users(v *state.View, b legacy.Behaviour, now workload.Instant) (names []str
 		})
 	case legacy.ScaledPrices, legacy.OpenHostedGPUs:
 		all = documents(v, config.KindTenant, func(d config.Document) bool { return TenantUses(v, d.Tenant, b) })
+	case legacy.RequiredBids:
+		rules := v.Rules()
+		all = documents(v, config.KindTenant, func(d config.Document) bool {
+			cure, _ := rules.WhyBidNeeded(workload.TenantName(d.Name))
+			return workload.FigKeptBehaviour.Is(cure) && hasQueuedWithoutBid(v, workload.TenantName(d.Name))
+		})
 	case legacy.NoTrials:
 		all = modelsWithoutProfile(v)
 	case legacy.PatientReplicas:
@@ -109,6 +115,15 @@ func Users(v *state.View, b legacy.Behaviour, now workload.Instant) (names []str
 		}
 	}
 	return names
+}
+
+func hasQueuedWithoutBid(v *state.View, tenant workload.TenantName) bool {
+	for _, j := range v.Jobs.Refs() { // Any one decides, so the order does not matter.
+		if j.Phase == workload.Queued && j.Spec.Tenant == tenant && j.Spec.Value.Bid == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // TenantUses reports whether a tenant may be billed differently once a behaviour is retired. t may be nil.

@@ -112,11 +112,11 @@ func (in *instance) specialOffer(r, f int) int64 {
 		return sign(pr) * decide.PPM * in.offW[f]
 	case decide.RowAmount:
 		if pr.CountsTenant(p.Jobs[o.Job].Tenant) {
-			return sign(pr) * decide.PPM * pr.Measure.Pick(o.Width, o.WattsMeter, o.NetMicroPerHour)
+			return sign(pr) * decide.PPM * pr.Measure.Pick(o.Width, o.WattsMeter, o.Revenue())
 		}
 		return 0
 	case decide.RowCash:
-		return decide.PPM*o.NetMicroPerHour - energyUnit*in.offW[f]*in.tariff(o.Class)
+		return decide.PPM*o.Revenue() - energyUnit*in.offW[f]*in.tariff(o.Class)
 	case decide.RowPreempt:
 		if p.Jobs[o.Job].Current != decide.None && (f < len(p.Offers) || in.segments[f-len(p.Offers)].first) {
 			return decide.PPM
@@ -126,7 +126,7 @@ func (in *instance) specialOffer(r, f int) int64 {
 	if pr.Part == decide.PartCoin {
 		return 0
 	}
-	u := pr.Measure.Pick(o.Width, o.WattsMeter, o.NetMicroPerHour)
+	u := pr.Measure.Pick(o.Width, o.WattsMeter, o.Revenue())
 	return weight(pr, pr.Part == decide.PartJobs || pr.Part == decide.PartTenant && pr.Tenant == p.Jobs[o.Job].Tenant, u)
 }
 
@@ -198,7 +198,7 @@ func (in *instance) shareOf(s *state, r int, all bool) int64 {
 		}
 		for seg := range in.segmentsOf(f) {
 			if o := in.segment(seg); slices.Contains(in.scope[o.Class], r) {
-				sum += pr.Measure.Pick(o.Width, o.WattsMeter, o.NetMicroPerHour)
+				sum += pr.Measure.Pick(o.Width, o.WattsMeter, o.Revenue())
 			}
 		}
 	}

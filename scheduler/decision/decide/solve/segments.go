@@ -157,7 +157,7 @@ func (in *instance) compileSegments() {
 			width += s.Width
 			revenue := mulDivCeil(o.NetMicroPerHour, width, o.Width) - booked // Rounding the running total keeps the sum exact.
 			booked += revenue
-			figures := decide.Offer{Job: o.Job, Class: s.Class, Width: s.Width, NetMicroPerHour: revenue, WattsMeter: s.WattsMeter}
+			figures := decide.Offer{Job: o.Job, Class: s.Class, Width: s.Width, NetMicroPerHour: revenue, WattsMeter: s.WattsMeter, Unpaid: o.Unpaid}
 			in.segments = append(in.segments, segment{Offer: figures, on: s.On, first: i == 0})
 			seg := from + i
 			in.segmented[s.Class] = true

@@ -120,13 +120,13 @@ func (a *audit) segmentAdds(r int, o segment) *big.Int {
 		return bi(decide.PPM)
 	case decide.RowCash:
 		x := mul(-1000, above, a.price(o.Class))
-		return x.Add(x, mul(o.NetMicroPerHour, decide.PPM))
+		return x.Add(x, mul(o.Revenue(), decide.PPM))
 	}
 	if row.Part == decide.PartCoin && row.Kind != decide.RowAmount {
 		return new(big.Int) // A coin's share refers to mining alone.
 	}
 	counts := row.Kind == decide.RowAIShare || row.Part == decide.PartJobs || (row.Part == decide.PartTenant && row.Tenant == job.Tenant)
-	return a.adds(row, counts, o.Width, o.WattsMeter, o.NetMicroPerHour)
+	return a.adds(row, counts, o.Width, o.WattsMeter, o.Revenue())
 }
 
 // adds returns unit x (1e6 if it counts, less the share if the unit is part of the total), negated for a ceiling.
@@ -192,7 +192,7 @@ func (a *audit) countRow(r int) {
 		}
 		counts := row.Part == decide.PartJobs || (row.Part == decide.PartTenant && row.Tenant == p.Jobs[j].Tenant)
 		for s := range a.segments(f) {
-			whole(s.Class, counts, 1, s.Width, s.WattsMeter, s.NetMicroPerHour)
+			whole(s.Class, counts, 1, s.Width, s.WattsMeter, s.Revenue())
 		}
 	}
 	a.rowSum[r] = left.Int64()

@@ -99,6 +99,7 @@ func parse(v *state.View, file, document string, remove []string, mergesRigs boo
 		return c, err
 	}
 	c.noteEffects(v)
+	c.noteBids(v)
 	c.noteExcessCalls(v.At)
 	c.noteYearlyCredits()
 	c.noteLostWork(v)

@@ -44,8 +44,8 @@ export function rowOf(g: Gpu, priced: boolean): Row {
 /** yielded GPUs are left to the work of others, which is no trouble. */
 const yielded = (g: Gpu): boolean => g.kind === 'gpu' && g.use === 'parked' && g.foreign !== '';
 
-/** costly devices earn less than their power costs. */
-export const costly = (r: Row): boolean => r.earns < r.pays;
+/** costly devices earn less than their power costs. Own work is not meant to earn. */
+export const costly = (r: Row): boolean => r.earns < r.pays && !r.g.own_work;
 export const weak = (r: Row): boolean => ['low', 'nothing', 'no-pool', 'unknown'].includes(r.g.verdict);
 
 export const fits: Record<Show, (r: Row) => boolean> = { costly, weak, trouble: (r) => r.trouble !== '' };

@@ -45,7 +45,9 @@ export const tenant: Form = {
       },
       {
         ...common, id: 'price', label: `Price in ${c.status.currency} a GPU-hour`,
-        hint: 'A job without a bid pays this from the budget, until Customer prices names a price.',
+        hint: v.billing === 'internal' && !v.price
+          ? 'Leave it empty, and the team’s jobs pay nothing.'
+          : 'A job without a bid pays this from the budget, until Customer prices names a price.',
       },
     ];
   },

@@ -87,7 +87,7 @@ function Details({ of, now, zone }: { of: Service; now: number; zone: string }) 
   const booked = (micro: number) => amount(micro, s.currency, digitsOfBooks(micro));
   return (
     <>
-      <Card title={`Replicas of ${s.name}`} sub={`${rangeText(s)}, at ${perGpuHour(s.bid_micro_per_hour, s.currency)}`}
+      <Card title={`Replicas of ${s.name}`} sub={rangeText(s) + (s.bid_micro_per_hour ? `, at ${perGpuHour(s.bid_micro_per_hour, s.currency)}` : '')}
         tools={<ServiceActions service={s} />} asks="services" command={`sluice service show ${id}`}>
         {s.update_failed ? <p className="note" role="status">{s.update_failed}</p> : null}
         {s.withheld ? null : <p className="note">The replicas that the cluster remembers brought a revenue of <b>{booked(s.earned_micro)}</b>. Their energy cost {booked(s.energy_micro)}.</p>}

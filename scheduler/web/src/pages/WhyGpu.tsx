@@ -74,7 +74,7 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
           <section className="card" aria-label="Verdict">
             <p className="verdict">{trueMinus(e.verdict)}</p>
             {e.steps.length ? <div className="pad"><NextSteps steps={e.steps} /></div> : null}
-            <Margin b={e.now} sim={g.sim} coin={colourKey(use, slot)} pays={use.kind === 'training' ? 'the job’s bid' : use.kind === 'mining' ? `${use.coin} after fees` : 'no revenue'} currency={e.currency} parked={e.alternatives.find((a) => a.use === 'parked')?.money} />
+            <Margin b={e.now} sim={g.sim} coin={colourKey(use, slot)} pays={g.own_work ? 'own work has no revenue' : use.kind === 'training' ? 'the job’s bid' : use.kind === 'mining' ? `${use.coin} after fees` : 'no revenue'} currency={e.currency} parked={e.alternatives.find((a) => a.use === 'parked')?.money} />
             <Thresholds e={e} />
             <Source asks="explain" command={`sluice explain gpu ${g.id}`}>
               <span>{e.quote_age_ms < 0 ? 'no price needed' : `prices ${span(e.quote_age_ms)} old`}</span>

@@ -63,7 +63,7 @@ export function WhyJob() {
         {j.sweep ? <span>index <b>{j.sweep_index}</b> of <Link className="lnk b" to="/jobs" search={{ array: j.sweep }}>array {j.sweep}</Link></span> : null}
         <span>GPUs <b>{j.gpus}{j.models.length ? ' × ' + j.models.join(' or ') : ''}</b></span>
         {j.phase === 'active' ? <span>uses <b>{j.width}</b></span> : null}
-        <span>bids <b>{perGpuHour(j.bid_micro_per_hour, e.currency)}</b></span>
+        {j.own_work ? <span>own work</span> : <span>bids <b>{perGpuHour(j.bid_micro_per_hour, e.currency)}</b></span>}
         {e.time_limit_ms ? <span>time limit <b>{limitText(e.time_limit_ms)}</b></span> : null}
         <span>submitted <b>{when(j.submitted_ms, now, zone)}{j.actor ? ' by ' + j.actor : ''}</b></span>
       </div>

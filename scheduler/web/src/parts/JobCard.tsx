@@ -12,7 +12,7 @@ const waiting = ['queued', 'waiting', 'held'];
 /** Reasons says why it waits or runs, with what a bid would change. */
 export function Reasons({ e }: { e: JobExplanation }) {
   const waits = waiting.includes(e.job.phase);
-  const showsBid = e.job.phase === 'queued' && !e.job.withheld;
+  const showsBid = e.job.phase === 'queued' && !e.job.withheld && !e.job.own_work;
   const further = waits ? e.reasons.slice(1) : e.reasons; // The verdict of a waiting job gives its first reason.
   return (
     <>

@@ -65,7 +65,7 @@ const Row = memo(function Row({ job: j, now, zone, full, checked, toggle }: RowP
         {!array && j.phase === 'active' && j.width !== j.gpus ? `${j.width} of ${j.gpus}` : j.gpus}<span className="only-s">{j.gpus === 1 ? ' GPU' : ' GPUs'}</span>
         {array ? ' each' : ''}
       </td>
-      {full ? <><td className="num hide-s">{money(j.bid_micro_per_hour, 3)}</td><td className="nw sec hide-s">{when(j.submitted_ms, now, zone)}</td></> : null}
+      {full ? <><td className="num hide-s">{j.own_work ? 'own work' : money(j.bid_micro_per_hour, 3)}</td><td className="nw sec hide-s">{when(j.submitted_ms, now, zone)}</td></> : null}
       <td className="num sec hide-s">{array ? '–' : since(j, now)}</td>
     </tr>
   );

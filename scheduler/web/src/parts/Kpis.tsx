@@ -44,6 +44,7 @@ export function Kpis({ status: s, rows, earns, scope, history, earlier, power, c
         {history ? <Spark history={history} /> : null}
         <div className="s">{history?.points.length ? <Booked history={history} currency={s.currency} /> : devicesText(now.devices)}</div>
         <div className="s mut">Revenue less the cost of power{earns.peak_charges_micro_per_hour ? ', with demand charges and fees' : ''}.</div>
+        {s.devices.own_work && !scope ? <div className="s">Your own jobs use {devicesText(s.devices.own_work)}, and earn no revenue.</div> : null}
         {was((p) => p.net)}
       </div>
       <GainTile status={s} history={scope ? undefined : history} whole={!scope} digits={d} />

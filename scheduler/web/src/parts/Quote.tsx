@@ -83,7 +83,7 @@ function Cost({ answer, price: p, currency, zone }: { answer: SubmitJobResponse;
           At the speed of its GPUs, its bid of {perGpuHour(j.bid_micro_per_hour, currency)} comes to {cents(pays)} {currency}/h{each}.{' '}
           <b>{totalText(pays, answer.time_limit_ms, jobs, currency)}</b>
         </p>
-      ) : <p>{j.bid_micro_per_hour ? 'The cost is not known, as no GPU could take the job now.' : 'The job bids nothing.'}</p>}
+      ) : <p>{j.bid_micro_per_hour ? 'The cost is not known, as no GPU could take the job now.' : j.own_work ? 'The job is your own work, and pays nothing.' : 'The job bids nothing.'}</p>}
       {p?.offers.map((o) => (
         <p key={o.terms} className="sm sec">The site breaks even at {o.published ? '' : 'about '}{amount(o.price, currency, 2)}{each} {terms[o.terms] ?? o.terms}, from {when(o.start_ms, j.submitted_ms, zone)} to {when(o.end_ms, j.submitted_ms, zone)}.{o.displaced.length ? ` That includes the pay of ${displaced(o.displaced, currency)}.` : ''}</p>
       ))}

@@ -16,7 +16,7 @@ job:
   run:
     # Put your own server here.
     command: [sluice, practice, serve, --listen, "{host}:{port}"]
-  value: {bid: 0.60 ${currency}/GPU-h}
+  # value: {bid: 0.60 ${currency}/GPU-h}
 replicas: {min: 1, max: 2, each: 8}
 serve: {load: [requests]}
 `;

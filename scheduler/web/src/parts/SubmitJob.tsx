@@ -23,7 +23,8 @@ checkpoint:
   grace: 10s
   every: 10s
   dir: "checkpoints/{job}"
-value: {bid: 0.30 ${currency}/GPU-h}
+# Your own jobs need no bid.
+# value: {bid: 0.30 ${currency}/GPU-h}
 `;
 
 /** `draft` names the document among the person's drafts. */
