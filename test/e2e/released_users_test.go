@@ -42,9 +42,9 @@ func TestReleasedUsersGoOn(t *testing.T) {
 
 // The scripts of the newest releases work in a new cluster that names their release. That needs no build of it.
 func TestReleasedScriptsWorkUnderBehaveAs(t *testing.T) {
-	testenv.LongOnly(t, "it runs jobs in two clusters")
+	testenv.LongOnly(t, "it runs jobs in a cluster for each release")
 	t.Parallel()
-	for name, commit := range map[string]string{"preview-5": "632227f8", "preview-6": "73dc0459"} {
+	for name, commit := range map[string]string{"preview-5": "632227f8", "preview-6": "73dc0459", "preview-7": "a6ef82d8"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			u := beginUpgrade(newHome(t), released.Release{Commit: commit})
