@@ -33,22 +33,17 @@ func releasedProgram(commit string) (string, error) {
 	defer building.Unlock()
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return "", missing{err.Error()}
+		return "", err
 	}
 	program := filepath.Join(cache, "sluice-tests", "released-"+commit)
 	if _, err := os.Stat(program); err == nil {
 		return program, nil
 	}
 	if out, err := exec.Command("git", "cat-file", "-e", commit+"^{commit}").CombinedOutput(); err != nil {
-		return "", missing{"the history of this checkout does not reach back to " + commit + ": " + string(out)}
+		return "", fmt.Errorf("this checkout lacks the release %s; try git fetch --unshallow: %w\n%s", commit, err, out)
 	}
 	return program, buildReleased(commit, program)
 }
-
-// missing is what a machine lacks for the released program.
-type missing struct{ what string }
-
-func (m missing) Error() string { return m.what }
 
 func buildReleased(commit, program string) error {
 	tree, err := os.MkdirTemp("", "released")
@@ -75,13 +70,10 @@ func buildReleased(commit, program string) error {
 	}
 	half := fmt.Sprintf("%s.%d", program, os.Getpid())
 	defer os.Remove(half) // gone when it was renamed
-	build := exec.Command("go", "build", "-trimpath", "-o", half, "./cmd/sluice")
+	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", half, "./cmd/sluice")
 	build.Dir = tree
 	began := time.Now()
 	if out, err := build.CombinedOutput(); err != nil {
-		if text := string(out); strings.Contains(text, "dial tcp") || strings.Contains(text, "GOPROXY=off") || strings.Contains(text, "C compiler") {
-			return missing{"it cannot be built here: " + tail(text, 500)}
-		}
 		return fmt.Errorf("building %s: %w\n%s", commit, err, out)
 	}
 	fmt.Printf("go build of the released %s (%.1f s)\n", commit, time.Since(began).Seconds())
@@ -93,9 +85,6 @@ func (h *home) released(r released.Release) string {
 	h.t.Helper()
 	testenv.LongOnly(h.t, "it builds a release")
 	from, err := releasedProgram(r.Commit)
-	if errors.As(err, new(missing)) {
-		h.t.Skipf("no released program: %v", err)
-	}
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -146,7 +135,7 @@ func TestReleasesBuild(t *testing.T) {
 		if !isBuilt(r) {
 			return
 		}
-		if _, err := releasedProgram(r.Commit); err != nil && !errors.As(err, new(missing)) {
+		if _, err := releasedProgram(r.Commit); err != nil {
 			t.Error(err)
 		}
 	})

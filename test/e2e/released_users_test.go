@@ -34,7 +34,8 @@ type upgrade struct {
 func TestReleasedUsersGoOn(t *testing.T) {
 	t.Parallel()
 	released.Each(t, func(t *testing.T, release released.Release) {
-		if *everyLeg || release.Commit == "a1e2795" { // Most has changed since this one.
+		// Most has changed since a1e2795, and most users come from the newest release.
+		if *everyLeg || release.Commit == "a1e2795" || release.Commands >= state.SchemaVersion-1 {
 			releasedUsersGoOn(t, release)
 		}
 	})
@@ -73,6 +74,7 @@ func releasedUsersGoOn(t *testing.T, release released.Release) {
 	}
 	u.changeProgram(today, "after the second upgrade")
 	if release.Commands == state.SchemaVersion { // No raise lies between the two programs.
+		u.runScripts("after the second upgrade")
 		return
 	}
 
