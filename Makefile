@@ -22,8 +22,12 @@ $(BIN)/govulncheck: test/tools/vulncheck/go.sum
 .DEFAULT_GOAL = run
 .PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
 
+# These targets are the parts of test-all.
+PARTS = test-long test-race test-e2e test-browser test-upgrades
+.PHONY: $(PARTS)
+
 # Fewer garbage collections save the compiler, the linker and the tests processor time.
-build clients packages check compile-tests test test-all mutate: export GOGC ?= 400
+build clients packages check compile-tests test test-all test-named $(PARTS) mutate: export GOGC ?= 400
 
 # What npm installs stays until the versions that are pinned change.
 WEB = scheduler/web
@@ -86,12 +90,13 @@ check-seeds:
 ESLINT = test/tools/eslint
 ## lint: staticcheck, eslint, actionlint and shellcheck
 # Staticcheck's cache names files by their place, and would serve another checkout's findings.
-lint: export STATICCHECK_CACHE = $(CURDIR)/.tmp/staticcheck
+# It lies outside the checkout, so that a fresh clone in the same place need not analyse every library again.
+lint: export STATICCHECK_CACHE = $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/sluice-tests/staticcheck$(CURDIR)
 lint: $(BIN)/staticcheck $(BIN)/actionlint $(WEB)/node_modules/.package-lock.json $(ESLINT)/node_modules/.package-lock.json
 	@$(PRIVATE) $(BIN)/staticcheck -tags real ./...
 	@$(ESLINT)/node_modules/.bin/eslint --config $(ESLINT)/eslint.config.js .
 	@$(BIN)/actionlint .github/workflows/*.yaml
-	@shellcheck .ci/{run,as-user,skips} test/tools/{build,deps,faults,fuzz,help,stall,test} test/released/tables deploy/packages/{check,machine.sh}
+	@shellcheck .ci/{run,as-user,skips} test/tools/{ahead,build,deps,faults,fuzz,help,named,stall,test} test/released/tables deploy/packages/{check,machine.sh}
 
 # Not part of .ci/run: it needs the network, and a new advisory would fail an unchanged commit.
 ## vulncheck: look for known vulnerabilities in the Go code that Sluice calls (asks vuln.go.dev; ARGS="-db URL" for a mirror)
@@ -105,12 +110,22 @@ TESTS = $(PRIVATE) set -o pipefail && mkdir -p .tmp && test/tools/test $(1) $(TE
   tee .tmp/$@.json | $(GO) run ./test/tools/summary .tmp/$@.skips "$(2)"
 ## test: the short tests and one run of the whole program (needs Go alone)
 test:
-	@echo "The short tests take about 7 minutes on two cores after make build, and 11 without it. Later runs are quicker."
+	@echo "The short tests take about 11 minutes on two cores at 2 GHz after make build. Later runs are quicker."
 	@$(call TESTS,short,most end-to-end tests and the long forms (make test-all) and real programs (make test-real))
 
 ## test-all: every Go test in full, concurrent packages under the race detector, with upgrades and the reinstallation
-test-all: deps generators
+test-all: deps generators $(WEB)/node_modules/.package-lock.json
 	@$(call TESTS,all,the long campaigns (make faults) and real programs (make test-real))
+
+test-e2e: generators
+test-browser: $(WEB)/node_modules/.package-lock.json
+$(PARTS): test-%: deps
+	@$(call TESTS,$*,the other parts of make test-all)
+
+## test-named: the tests NAMES="TestA TestB/case" of PACKAGE=./test/e2e; a missing or skipped one fails
+# Jobs under other accounts could not enter the private folder, so the tests of installed clusters use /tmp.
+test-named:
+	@$(PRIVATE) $(if $(filter ./test/real,$(PACKAGE)),TMPDIR=/tmp) test/tools/named $(PACKAGE) $(NAMES)
 
 # CI fills its own build cache before it lends that to an ordinary user. A test also lists other systems' modules.
 compile-tests:
@@ -131,7 +146,7 @@ test-web: $(WEB)/node_modules/.package-lock.json
 
 ## test-real: real PyTorch, Slurm clients and others on Sluice (needs micromamba and Node.js; ARGS="-all -stops 100" for every program and more stops)
 test-real: $(WEB)/node_modules/.package-lock.json
-	@$(PRIVATE) TMPDIR=/tmp $(GO) test -tags real -count=1 -timeout 0 -v $(TESTFLAGS) ./test/real -args $(ARGS)
+	@$(PRIVATE) TMPDIR=/tmp $(GO) test -tags real -vet=off -count=1 -timeout 0 -v $(TESTFLAGS) ./test/real -args $(ARGS)
 
 ## race: the whole program once more, each of its processes under the race detector (10 minutes)
 race: deps
@@ -156,10 +171,15 @@ test-vm:
 # iproute2 for networks of the tests' own, openssl, python3 and git for the manual's commands,
 # shellcheck for make lint.
 # LibreOffice recalculates the workbook of a conversion.
-DEBIAN = gcc libc6-dev chromium libreoffice-calc-nogui procps coinor-clp crun docker-registry e2fsprogs strace systemd prometheus mosquitto etcd-server postgresql pgbouncer nginx-light iproute2 openssl python3 git shellcheck
+DEBIAN_GATE = gcc libc6-dev chromium procps etcd-server iproute2 git shellcheck
+DEBIAN = $(DEBIAN_GATE) libreoffice-calc-nogui coinor-clp crun docker-registry e2fsprogs strace systemd prometheus mosquitto \
+  postgresql pgbouncer nginx-light openssl python3
 ## deps: install what the tests need (Debian, as root; NO_DEPS=1 declines)
 deps:
 	@test/tools/deps $(DEBIAN)
+
+gate-deps:
+	@test/tools/deps $(DEBIAN_GATE)
 
 ##@ Search for faults
 
@@ -190,6 +210,10 @@ soak-light: deps
 ## stalls: the short tests, frozen again and again for STALL=1.5 seconds, to find those that need a quick machine
 stalls:
 	@$(MAKE) --no-print-directory test TESTFLAGS="-count=1 -exec $(CURDIR)/test/tools/stall"
+
+## ahead: make GOAL=test with a clock that is MONTHS=14 ahead, to find what depends on the date (compiles everything again)
+ahead:
+	@test/tools/ahead $(or $(MONTHS),14) $(MAKE) --no-print-directory $(or $(GOAL),test)
 
 ## properties: the property tests with new random cases, CHECKS=1000 each; make test draws the same ones every time
 properties:
@@ -269,7 +293,7 @@ pictures:
 
 ## reference: rewrite the manual's generated pages and tables from the code, and record new CSV columns
 reference:
-	@$(PRIVATE) UPDATE=1 $(GO) test ./scheduler/api ./scheduler/api/rest ./cmd/sluice ./test/docs -run 'CSVColumns|ReasonsPage|TestThePages|RESTPage|MetricsPage|CommandsPage|DevicesDoc'
+	@$(PRIVATE) UPDATE=1 $(GO) test -vet=off ./scheduler/api ./scheduler/api/rest ./cmd/sluice ./test/docs -run 'CSVColumns|ReasonsPage|TestThePages|RESTPage|MetricsPage|CommandsPage|DevicesDoc'
 
 ## generate: rebuild the generated code
 generate:

@@ -5,16 +5,18 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    - cron: "17 4 * * 1" # Advisories also appear for unchanged code.
+    - cron: "17 2 * * *" # The nightly run has all tests, and finds new advisories for unchanged code.
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 jobs:
   test:
-    if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
     timeout-minutes: 180
+    env:
+      FULL: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
     # The tests need Debian's packages, and root for cgroups, mounts and network namespaces.
     container:
       image: golang:1.26-bookworm
@@ -30,12 +32,17 @@ jobs:
         with:
           node-version: 20
       - uses: mamba-org/setup-micromamba@v3
+        if: env.FULL == 'true'
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: apt-get update
       - run: apt-get install -y --no-install-recommends python3-venv
+        if: env.FULL == 'true'
       - run: .ci/run
+        if: env.FULL != 'true'
+      - run: .ci/run full
+        if: env.FULL == 'true'
         env:
           NO_DATA: 1 # The recorded inputs are not in the repository.
 
