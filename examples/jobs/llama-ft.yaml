@@ -12,6 +12,10 @@ run:
   cpus: 8 per GPU
   memory: 60GiB per GPU
 checkpoint: {signal: SIGUSR1, grace: 120s, every: 30m, dir: "/data/ckpt/{job}"}
-value: {bid: 2.10 USD/GPU-h, deadline: 2026-12-01T06:00:00Z, priority: normal, flex: 25%}
+value:
+  bid: 2.10 USD/GPU-h
+  priority: normal
+  flex: 25%
+  # deadline: YYYY-MM-DDT06:00:00Z
 limits: {time: 48h, attempts: 5, preemptions: 3, protected: 30m, lease: 15m}
 after: [{job: prepare-data, on: success}]

@@ -1,12 +1,12 @@
-# A fifth of the training-capable devices of site.yaml to AI by spring.
+# A fifth of the training-capable devices of site.yaml to AI.
 kind: Target
 name: ai-share
 scope: {site: hall-1}
 measure: devices
 of: owned
 use: training
+min: 20%
 max: 60%
-glide:
-  - {date: 2026-12-01, min: 5%}
-  - {date: 2027-03-01, min: 20%}
+# To reach the share gradually, replace min by a path with your own days:
+# glide: [{date: YYYY-MM-DD, min: 5%}, {date: YYYY-MM-DD, min: 20%}]
 tier: 3

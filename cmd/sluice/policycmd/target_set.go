@@ -40,8 +40,8 @@ func targetSetCommand(a *command.App) *cobra.Command {
 		Long: "Set a target, after showing its cost and the share that it will reach.\n\n" +
 			"With --by the minimum moves evenly from today's to --min, and then stays. A target\n" +
 			"of that name stays as it is unless you give --replace. --dry-run and --demand change nothing.",
-		Example: "  sluice target set ai-by-march --min 20% --by 2027-03-01\n" +
-			"  sluice target set ai-by-march --min 20% --by 2027-03-01 --demand '200 GPU-h/day at 1.50 USD'\n" +
+		Example: "  sluice target set ai-share --min 20% --by YYYY-MM-DD\n" +
+			"  sluice target set ai-share --min 20% --by YYYY-MM-DD --demand '200 GPU-h/day at 1.50 USD'\n" +
 			"  sluice target set ai-power --min 200kW\n" +
 			"  sluice target set ai-hours --min 20% --per month\n" +
 			"  sluice target set less-mining --use mining --total cap --max 60% --site north",

@@ -120,7 +120,7 @@ func tariffAddCommand(a *command.App) *cobra.Command {
 		Short: "Add a price of energy from a date; other days keep theirs",
 		Long: "Add a contract to the site's tariff, for all sites that share it. It copies the contract of its first day,\n" +
 			"with fees and demand charges, and replaces the price of energy.",
-		Example: "  sluice tariff add north --price '0.08 USD/kWh' --from 2027-02-01",
+		Example: "  sluice tariff add north --price '0.08 USD/kWh' --from YYYY-MM-DD",
 		Args:    command.Arguments("SITE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := cmp.Or(checkDay("--from", from), checkDay("--until", cmp.Or(until, from))); err != nil {
@@ -160,7 +160,7 @@ func tariffRemoveCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "remove SITE",
 		Short:   "Remove one contract; its days return to the contract before it",
-		Example: "  sluice tariff remove north --on 2027-02-01",
+		Example: "  sluice tariff remove north --on YYYY-MM-DD",
 		Args:    command.Arguments("SITE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a.ExtendTimeout(cmd, command.SimulationTimeout)              // The timeout must be set before the client first connects.

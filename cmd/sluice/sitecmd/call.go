@@ -27,7 +27,7 @@ func siteCallCommand(a *command.App) *cobra.Command {
 		Long: "Add a curtailment to the dates of a Calendar that has the key \"calls\". DAY is\n" +
 			"today, tomorrow or a date, by the site's clock. By default, the curtailment\n" +
 			"covers the calendar's window.",
-		Example: "  sluice site call ejp tomorrow\n  sluice site call rate-cb 2027-01-12 --hours 06:00-09:00",
+		Example: "  sluice site call ejp tomorrow\n  sluice site call rate-cb YYYY-MM-DD --hours 06:00-09:00",
 		Args:    command.Arguments("CALENDAR", "DAY"),
 		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			name := strings.TrimPrefix(args[0], "Calendar/")

@@ -138,7 +138,9 @@ func TestOverrideAndCooling(t *testing.T) {
 }
 
 func TestDiff(t *testing.T) {
-	set := exampleSet(t)
+	gliding := one(t, "kind: Target\nname: ai-share\nscope: {site: hall-1}\nmeasure: devices\nof: owned\nuse: training\nmax: 60%\n"+
+		"glide: [{date: 2026-12-01, min: 5%}, {date: 2027-03-01, min: 20%}]\ntier: 3\n")
+	set := exampleSet(t).With(config.Edit{Put: &gliding})
 	if got := config.Diff(set, set); len(got) != 0 {
 		t.Errorf("%v", got)
 	}

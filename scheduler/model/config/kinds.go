@@ -87,7 +87,8 @@ scope: {site: hall-1}
 measure: devices
 of: owned
 use: training
-glide: [{date: 2026-12-01, min: 5%}, {date: 2027-03-01, min: 20%}]
+min: 20%
+# In place of min: glide: [{date: YYYY-MM-DD, min: 5%}, {date: YYYY-MM-DD, min: 20%}]
 max: 60%
 `},
 	KindOverride: {
@@ -99,7 +100,7 @@ max: 60%
 name: grid-call
 scope: {site: hall-1}
 power: {to: 60kW}
-until: 2026-12-01T18:30:00Z
+# until: YYYY-MM-DDT18:30:00Z
 reason: call from the grid operator
 `},
 	KindShadow: {

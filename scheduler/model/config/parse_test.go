@@ -107,7 +107,8 @@ func TestJobExample(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	spec, err := config.ParseJob("llama-ft.yaml", data)
+	filledIn := strings.Replace(string(data), "# deadline: YYYY-MM-DD", "deadline: 2026-12-01", 1)
+	spec, err := config.ParseJob("llama-ft.yaml", []byte(filledIn))
 	if err != nil {
 		t.Fatal(err)
 	}
