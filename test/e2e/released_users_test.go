@@ -34,7 +34,8 @@ type upgrade struct {
 func TestReleasedUsersGoOn(t *testing.T) {
 	t.Parallel()
 	released.Each(t, func(t *testing.T, release released.Release) {
-		if *everyLeg || release.Commit == "a1e2795" { // Most has changed since this one.
+		// Most has changed since a1e2795, and most users come from the newest release.
+		if *everyLeg || release.Commit == "a1e2795" || release.Commands >= state.SchemaVersion-1 {
 			releasedUsersGoOn(t, release)
 		}
 	})
@@ -42,9 +43,9 @@ func TestReleasedUsersGoOn(t *testing.T) {
 
 // The scripts of the newest releases work in a new cluster that names their release. That needs no build of it.
 func TestReleasedScriptsWorkUnderBehaveAs(t *testing.T) {
-	testenv.LongOnly(t, "it runs jobs in two clusters")
+	testenv.LongOnly(t, "it runs jobs in a cluster for each release")
 	t.Parallel()
-	for name, commit := range map[string]string{"preview-5": "632227f8", "preview-6": "73dc0459"} {
+	for name, commit := range map[string]string{"preview-5": "632227f8", "preview-6": "73dc0459", "preview-7": "a6ef82d8"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			u := beginUpgrade(newHome(t), released.Release{Commit: commit})
@@ -73,6 +74,7 @@ func releasedUsersGoOn(t *testing.T, release released.Release) {
 	}
 	u.changeProgram(today, "after the second upgrade")
 	if release.Commands == state.SchemaVersion { // No raise lies between the two programs.
+		u.runScripts("after the second upgrade")
 		return
 	}
 
