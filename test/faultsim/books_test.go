@@ -29,6 +29,21 @@ func (s scenario) playUntilTrue(what string, holds func() bool) {
 	}
 }
 
+func TestAStoppingMinerEarnsNoPlannedRateWhenAJobTakesItsGPU(t *testing.T) {
+	s, m := newBookedGPU(t)
+	m.proc.deaf = true
+	s.pools["kas"].dead = true
+	s.order("off", &config.Override{Use: config.OverridePark, Scope: &config.Scope{Node: "n1"}, Reason: "a test"})
+	s.playUntilTrue("a stopping miner", func() bool { return m.proc.stopping })
+	s.playFor(3 * time.Second)
+	s.order("off", nil)
+	s.submitEndless(1, payingBid)
+	s.playUntilTrue("a job that awaits the miner's end", func() bool { return s.state.MinesOn(new(m.record())) })
+	if got := s.state.Book.Open.Of(m.device.ID).Hash; got != 0 {
+		t.Errorf("got a booked hashrate of %d, want 0 for a miner without a pool", got)
+	}
+}
+
 func TestASampleFromBeforeAJobsStartLeavesTheBooksWithTheNextOne(t *testing.T) {
 	s, m := newBookedGPU(t)
 	s.order("off", &config.Override{Use: config.OverridePark, Scope: &config.Scope{Node: "n1"}, Reason: "a test"})

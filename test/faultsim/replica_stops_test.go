@@ -97,3 +97,26 @@ func TestAGuaranteedJobStopsAReplicaOnlyIfTheCapCannotSupplyBoth(t *testing.T) {
 		})
 	}
 }
+
+// The job's bid outranks a spare replica, but not a needed one.
+func TestAPlanStopsNoReplicaThatGotWorkDuringItsRound(t *testing.T) {
+	s := newServed(t, 1, 2)
+	s.chat.demand = 2
+	s.playFor(2 * time.Minute)
+	s.wantServing(2)
+	s.chat.demand = 0
+	var spare workload.JobID
+	s.playUntilTrue("a spare replica", func() bool {
+		for _, j := range s.jobsWhere(func(j *state.Job) bool { return j.Standing.Spare }) {
+			spare = j.ID
+		}
+		return spare != 0
+	})
+	s.chat.demand = 2
+	s.log.last = s.now + 10*time.Second // A slow disk holds up the new standing, so the round does not see it.
+	s.playFor(7 * time.Second)
+	job := s.submitEndless(1, 2e6)
+	s.playUntilTrue("a round that stops it", func() bool { return s.leader.lastRound.Stops(spare) })
+	s.keepServing(2, time.Minute)
+	expect.Equal(t, "the job", s.state.Jobs.At(job).Phase, workload.Queued)
+}

@@ -9,6 +9,9 @@ import (
 // applyPlan takes each part of a plan whose devices are still at the epoch it
 // was decided on, per group all or nothing, and returns the rest.
 func (s *State) applyPlan(p Plan) Result {
+	if err := s.checkSpareVictims(&p); err != nil {
+		return refuse(err)
+	}
 	c := &planCheck{s: s, p: p, bad: map[int]bool{}, taken: map[workload.DeviceID]bool{}, stopped: map[workload.JobID]bool{}, started: map[workload.JobID]bool{}}
 	parts := c.check()
 	for _, st := range parts.stops {

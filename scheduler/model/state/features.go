@@ -138,5 +138,7 @@ const (
 	FeatureAppliedRigs  Feature = Version15 // The Site of a Rig records the file that was last applied.
 	FeatureOwnDraws     Feature = Version15 // A miner's draw follows its own mode and rate, also in its node's plan.
 
-	FeatureUnpricedJobs Feature = Version16 // The owner's jobs run without a price, and an attempt records that it began so.
+	FeatureUnpricedJobs   Feature = Version16 // The owner's jobs run without a price, and an attempt records that it began so.
+	FeatureStoppingMiners Feature = Version16 // A miner that was told to rest earns only its measured rate once other work awaits it.
+	FeatureNeededReplicas Feature = Version16 // A plan cannot outrank a replica as spare once its service needs it again.
 )

@@ -23,6 +23,8 @@ func (s *State) carryMeasurements(old, d *Device) {
 	switch minesOn := s.MinesOn(d); {
 	case minesOn && old.Use.Kind == workload.Mining:
 		d.Draw, d.NodeWatts, d.Hashing = old.Draw, old.NodeWatts, old.Hashing
+	case minesOn && old.Use.Kind == workload.Draining && !s.MinesOn(old) && s.Has(FeatureStoppingMiners):
+		d.Hashing = &Hashing{} // The order to rest has dropped its figures, and the planned rate must not take their place.
 	case !minesOn && s.MinesOn(old):
 		d.Draw, d.NodeWatts, d.Hashing = 0, 0, nil
 	}

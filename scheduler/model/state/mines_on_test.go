@@ -32,3 +32,14 @@ func TestAMinerIsBookedUntilItMakesWayForAJob(t *testing.T) {
 		})
 	}
 }
+
+func TestAMinerThatWasToldToRestGetsNoPlannedRateBack(t *testing.T) {
+	for version, planned := range map[int]bool{Version15: true, SchemaVersion: false} {
+		c := upgraded(t, version)
+		c.describe("a/0", func(d *Device) { d.Sim = false })
+		c.startMiner("a/0")
+		c.park("a/0")
+		c.start(c.submit("llm", 1), "a/0")
+		expect.Equal(t, fmt.Sprint("a booked rate in version ", version), c.s.Book.Open.Of("a/0").Hash > 0, planned)
+	}
+}

@@ -132,11 +132,25 @@ func (s *State) applyReadiness(c ReadinessChanged) Result {
 	}
 	for _, r := range c.Standings {
 		if j, known := s.Jobs.Get(r.Job); known && j.Spec.Replica != nil && !j.Phase.Final() {
+			if j.Standing.Spare && !r.Spare && s.Has(FeatureNeededReplicas) {
+				j.NeededAgain = s.Index
+			}
 			j.Standing = r.Standing
 			s.putJob(j)
 		}
 	}
 	return Result{}
+}
+
+// checkSpareVictims refuses a plan that outranked a spare replica which is needed by now. The whole plan must go, as
+// its other parts may count on the replica's power.
+func (s *State) checkSpareVictims(p *Plan) *workload.Error {
+	for _, stop := range p.Stops {
+		if j := s.Jobs.Ref(stop.Job); j != nil && stop.Cause == StopRank && j.NeededAgain > p.Basis && j.Runs() {
+			return workload.Errorf(workload.Conflict, "the plan stops replica %d, which its service has come to need meanwhile", j.ID)
+		}
+	}
+	return nil
 }
 
 // continueUpdate lets an update make room again, now that one of its replicas has become ready.

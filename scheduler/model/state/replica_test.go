@@ -112,3 +112,28 @@ func TestNeitherAnOutdatedReplicaNorATrialLetsAnUpdateGoOn(t *testing.T) {
 		expect.Equal(t, name, s.Services[chat].MadeRoom, true)
 	}
 }
+
+func TestAPlanCannotOutrankAReplicaThatIsNeededAgain(t *testing.T) {
+	for name, tc := range map[string]struct {
+		version int
+		cause   StopCause
+		behind  uint64 // The plan has not seen so many commands.
+		refused bool
+	}{
+		"an outdated plan": {SchemaVersion, StopRank, 1, true},
+		"a current plan":   {SchemaVersion, StopRank, 0, false},
+		"a cap":            {SchemaVersion, StopLimit, 1, false},
+		"an older cluster": {Version15, StopRank, 1, false},
+	} {
+		c := upgraded(t, tc.version)
+		c.register("n1", 2)
+		replica := c.readyReplica()
+		for _, spare := range []bool{true, false} {
+			c.do(Command{Readiness: &ReadinessChanged{Standings: []ReplicaStanding{{replica, Standing{Spare: spare}}}}})
+		}
+		stop := Stop{Job: replica, Attempt: 1, Cause: tc.cause, Reason: workload.Why(workload.CodePreempted)}
+		result := c.try(Command{Plan: &Plan{Basis: c.s.Index - tc.behind, Stops: []Stop{stop}}})
+		expect.Equal(t, name+" is refused", result.Error != "", tc.refused)
+		expect.Equal(t, name+" leaves it running", c.s.Jobs.Ref(replica).Runs(), tc.refused)
+	}
+}

@@ -313,6 +313,8 @@ type Job struct {
 	Reserved []workload.DeviceID `json:"reserved,omitempty"`
 	// Standing is set for a replica.
 	Standing Standing `json:"standing,omitzero"`
+	// NeededAgain is the log index at which a replica last ceased to be spare.
+	NeededAgain uint64 `json:"needed_again,omitempty"`
 	// Group is the first job of its group; 0: it has none.
 	Group workload.JobID `json:"group,omitempty"`
 	// Changes counts how often a person changed its spec, Since is when it was first
