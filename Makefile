@@ -271,6 +271,10 @@ bench-data:
 replay:
 	@$(PRIVATE) $(GO) run ./test/bench/replay $(if $(ROWS),-rows $(ROWS)) $(ARGS)
 
+## bench-queue: waits and net against a queue by arrival, on the recorded jobs in SLUICE_DATA (ROWS=equal,unpriced for some)
+bench-queue:
+	@$(PRIVATE) $(GO) run ./test/bench/queue $(if $(ROWS),-rows $(ROWS))
+
 ## headline: the README's gains, on the recorded jobs and requests in SLUICE_DATA
 headline: build
 	@$(PRIVATE) test/bench/headline ./sluice

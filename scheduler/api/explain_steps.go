@@ -125,6 +125,9 @@ func startSteps(v *state.View, j state.Job, x explain.JobExplanation) (steps []n
 		}
 		steps = append(steps, raise)
 	}
+	if position, _ := x.Reasons[len(x.Reasons)-1].Value(workload.FigPosition); position > 1 && v.Unpriced(&j.Spec) && j.Spec.Replica == nil {
+		steps = append(steps, queueSteps(v, j)...)
+	}
 	for _, e := range x.Evicts {
 		steps = append(steps, nextstep.ShowJob.On(e.String()).Saying("wait until job %s ends, since that bid would preempt it", e))
 	}
@@ -140,6 +143,18 @@ func startSteps(v *state.View, j state.Job, x explain.JobExplanation) (steps []n
 		steps = append(steps, checkpointSteps(v, j)...)
 	case workload.CodeQuota, workload.CodeCap, workload.CodeTarget, workload.CodeFloor:
 		steps = append(steps, nextstep.ShowPolicy.On("").Saying("see the rules in force"))
+	}
+	return steps
+}
+
+// queueSteps lists what moves a job without a price forward in the queue.
+func queueSteps(v *state.View, j state.Job) (steps []nextstep.Step) {
+	update := "sluice job update " + j.ID.String()
+	if j.Spec.Limits.Time == 0 {
+		steps = append(steps, nextstep.Shell(update+" --time DURATION").Saying("give it a time limit, as short jobs go first"))
+	}
+	if highest := workload.High.AtMost(v.Rules().TermsOf(j.Spec.Tenant).MaxPriority); highest.Weight() > j.Spec.Value.Priority.Weight() {
+		steps = append(steps, nextstep.Shell(update+" --priority "+string(highest)).Saying("raise its priority"))
 	}
 	return steps
 }

@@ -18,7 +18,7 @@ const payingBid = 1_000_000
 
 func (w *world) drawJob() workload.Spec {
 	spec := workload.Spec{Name: fmt.Sprint("job", w.serial), Run: workload.Run{Command: []string{"train"}}, Gang: workload.Gang{GPUs: oneOf(w, 1, 1, 2, 2, 3, 4)}}
-	spec.Value.Bid, spec.Value.Currency = pick(w, bids), "USD"
+	spec.Value = w.valueAt(pick(w, bids))
 	spec.Checkpoint.Grace = w.between(time.Second, 8*time.Second).Truncate(time.Second)
 	spec.Checkpoint.Dir = textIf(w.chance(60), "/shared/{job}")
 	spec.Limits.Lease = w.between(15*time.Second, time.Minute).Truncate(time.Second)

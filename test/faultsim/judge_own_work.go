@@ -5,14 +5,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// dropSomeBids takes two of the five drawn bids away, and gives one of those kinds of job a low priority. It draws nothing,
-// so the rest of the seed stays the same.
-func (w *world) dropSomeBids(spec *workload.Spec) {
-	if !w.drawsOwnWork || (spec.Value.Bid != bids[0] && spec.Value.Bid != bids[2]) {
-		return
+// valueAt returns the value of a job with a drawn bid. In a seed with own work, two of the five bids stand for none, and one
+// of those also for a low priority.
+func (w *world) valueAt(bid workload.Rate) workload.Value {
+	if !w.drawsOwnWork || (bid != bids[0] && bid != bids[2]) {
+		return workload.Value{Bid: bid, Currency: "USD"}
 	}
-	spec.Value = workload.Value{Priority: valueIf(spec.Value.Bid == bids[0], workload.Low, workload.Normal)}
-	w.cover["a job without a bid"]++
+	return workload.Value{Priority: valueIf(bid == bids[0], workload.Low, workload.Normal)}
 }
 
 // isOwnWork is the manual's rule for the tenants that seeds draw. An upgraded cluster still requires bids.

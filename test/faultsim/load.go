@@ -50,13 +50,12 @@ func (w *world) submitEndless(count int, bids []workload.Rate) {
 
 func (w *world) drawEndless(bid workload.Rate) workload.Spec {
 	spec := w.drawJob()
-	spec.Name, spec.Value.Bid = endlessPrefix+spec.Name, bid
+	spec.Name, spec.Value = endlessPrefix+spec.Name, w.valueAt(bid)
 	spec.Limits.Time, spec.Run.Image = oneOf(w, 0, 4*time.Hour), ""
 	return spec
 }
 
 func (w *world) submit(spec workload.Spec) {
-	w.dropSomeBids(&spec)
 	call(w, api.Operator.SubmitJob, &sluicev1.SubmitJobRequest{Document: config.RenderJob(spec)})
 }
 

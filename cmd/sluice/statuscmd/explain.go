@@ -80,7 +80,7 @@ func showJobExplanation(a *command.App, e *sluicev1.JobExplanation) {
 	}
 	bids := "It bids " + workload.BidInWords(workload.Rate(j.GetBidMicroPerHour()), cur) + "."
 	switch v := e.GetBreakEvenBid(); {
-	case v < 0 && awaitsData(e): // The bid is not what keeps it waiting.
+	case j.GetOwnWork(), v < 0 && awaitsData(e): // The bid is not what keeps it waiting.
 	case e.GetBidUnknown():
 		l.Add("bid", "%s Sluice has not tried which bid would start it.", bids)
 	case v >= 0 && code == string(workload.CodePrice): // The answer names both bids.

@@ -77,6 +77,7 @@ var Fields = []Field{
 	{Path: "offers[].per_node", Unit: "devices per node", Range: "0 or a divisor of width", Default: "0", Meaning: "exactly so many on each of width / per_node nodes; 0: anywhere"},
 	{Path: "offers[].net_micro_per_hour", Unit: microHour, Max: MaxScalar, Default: Required, Meaning: "revenue of the whole offer before energy"},
 	{Path: "offers[].watts_meter", Unit: watts, Max: MaxScalar, Default: Required, Meaning: "draw of the whole offer, at least the idle draw of its devices"},
+	{Path: "offers[].unpaid", Range: "true, false", Default: "false", Meaning: "its revenue only weighs it; rows of revenue and cash count nothing for it"},
 
 	{Path: "tenants", Unit: "tenants", Max: maxClasses, Default: "0", Meaning: "how many there are"},
 	{Path: "coins", Unit: "coins", Max: maxClasses, Default: "0", Meaning: "how many there are"},

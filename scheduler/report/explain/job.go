@@ -53,6 +53,9 @@ func (a adviser) explain(why workload.Reason) JobExplanation {
 		return x
 	}
 	x.FewerGPUs = a.fewerGPUs(why)
+	if a.round.Board.View.Unpriced(&a.job().Spec) { // A bid would turn own work into revenue that nobody pays.
+		return x
+	}
 	advice, found := a.adviseBid()
 	x.Reasons[0] = a.reasonWith(why, advice)
 	x.Tried = found || !a.hasBudget() // On GPUs of several speeds, a budget may accept a bid between two that were tried.

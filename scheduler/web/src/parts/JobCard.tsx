@@ -12,7 +12,8 @@ const waiting = ['queued', 'waiting', 'held'];
 /** Reasons says why it waits or runs, with what a bid would change. */
 export function Reasons({ e }: { e: JobExplanation }) {
   const waits = waiting.includes(e.job.phase);
-  const showsBid = e.job.phase === 'queued' && !e.job.withheld && !e.job.own_work;
+  const awaitsData = e.break_even_bid < 0 && e.reasons[0]?.figures.some((f) => f.name === 'data');
+  const showsBid = e.job.phase === 'queued' && !e.job.withheld && !e.job.own_work && !awaitsData;
   const further = waits ? e.reasons.slice(1) : e.reasons; // The verdict of a waiting job gives its first reason.
   return (
     <>
