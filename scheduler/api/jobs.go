@@ -379,14 +379,18 @@ func (o *operator) steer(ctx context.Context, idOrName, requestID, verb string, 
 	if err := prepareRevival(o.core.View(), j, &c); err != nil {
 		return nil, err
 	}
-	admitted, _, err := o.admit(ctx, admission.Change{Job: &j, Spec: j.Spec, Steer: &c})
+	admitted, v, err := o.admit(ctx, admission.Change{Job: &j, Spec: j.Spec, Steer: &c})
 	if err != nil {
 		return nil, err
 	}
 	if _, _, err := o.commit(ctx, state.Command{Request: id, Steer: &admitted.Steer}); err != nil {
 		return nil, err
 	}
-	return o.after(ctx, j.ID), nil
+	m := o.after(ctx, j.ID)
+	if j.Phase != workload.Active && !m.GetWithheld() {
+		m.Trial = o.stopsTrial(ctx, v, j.ID)
+	}
+	return m, nil
 }
 
 // after is a job as a command has left it.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/whatif"
 	"github.com/sluice-project/sluice/scheduler/report/explain"
@@ -35,7 +36,7 @@ func (o *operator) addForecasts(ctx context.Context, v *state.View, jobs []*slui
 }
 
 // describeTaken says what the devices do that a new job would get.
-func describeTaken(v *state.View, p whatif.JobTrial) string {
+func describeTaken(r identity.Rights, v *state.View, p whatif.JobTrial) string {
 	counts := map[string]int{}
 	for _, id := range p.Devices {
 		switch use := v.Devices.At(id).Assigned; use.Kind {
@@ -53,7 +54,8 @@ func describeTaken(v *state.View, p whatif.JobTrial) string {
 	}
 	text := "the devices that it could have now: " + strings.Join(parts, ", ")
 	for _, id := range p.Stops {
-		text += "; it stops job " + id.String()
+		_, victim := describeStops(r, v, []workload.JobID{id})
+		text += "; it stops " + victim
 	}
 	return text
 }

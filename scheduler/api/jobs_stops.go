@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -22,17 +23,25 @@ func visibleJobs(r identity.Rights, v *state.View, ids []workload.JobID) []workl
 
 // describeStops returns those of some victims that the caller may see, and words that also count the others.
 func describeStops(r identity.Rights, v *state.View, victims []workload.JobID) (visible []string, text string) {
+	var parts []string
 	for _, id := range visibleJobs(r, v, victims) {
 		visible = append(visible, id.String())
-	}
-	var parts []string
-	for _, id := range visible[:min(len(visible), maxNamedStops)] {
-		parts = append(parts, "job "+id)
+		if len(parts) < maxNamedStops {
+			parts = append(parts, describeVictim(v.Jobs.At(id)))
+		}
 	}
 	if rest := len(victims) - len(parts); rest > 0 {
 		parts = append(parts, display.Count(int64(rest), "other job"))
 	}
 	return visible, strings.Join(parts, ", ")
+}
+
+// describeVictim names a replica by its service, as people do not know the ids of replicas.
+func describeVictim(j state.Job) string {
+	if replica := j.Spec.Replica; replica != nil {
+		return fmt.Sprintf("a replica of service %s (job %s)", replica.Service, j.ID)
+	}
+	return "job " + j.ID.String()
 }
 
 // warnOfStops names the running jobs that so many new jobs will stop. A busy server leaves the warning out.

@@ -126,7 +126,7 @@ func (o *operator) forecastNewJob(ctx context.Context, v *state.View, spec workl
 		for _, id := range p.Devices {
 			at.Devices = append(at.Devices, string(id))
 		}
-		m.Attempts, m.ExpectedStartMs, m.ExpectedBy = []*sluicev1.Attempt{at}, m.SubmittedMs, describeTaken(v, p)
+		m.Attempts, m.ExpectedStartMs, m.ExpectedBy = []*sluicev1.Attempt{at}, m.SubmittedMs, describeTaken(rights(ctx, v), v, p)
 		return nil
 	}
 	if p.Waits {

@@ -19,16 +19,9 @@ func (o *operator) startTrial(ctx context.Context, before *state.View, id worklo
 	v := o.core.View()
 	j, currency := v.Jobs.At(id), v.Policy.Cluster().Currency
 	now, wall := o.clock(v)
-	starts := func(victims []workload.JobID) *sluicev1.StartTrial {
-		visible, text := describeStops(rights(ctx, v), v, victims)
-		if text != "" {
-			text = " It stops " + text + "."
-		}
-		return &sluicev1.StartTrial{Starts: true, Verdict: "It starts now." + text, Stops: visible}
-	}
 	switch {
 	case j.Phase == workload.Active:
-		return starts(stoppedFor(before, v, id))
+		return startsNow(ctx, v, stoppedFor(before, v, id))
 	case j.Phase != workload.Queued || j.NotBefore > wall:
 		why := reasonAt(j, wall)
 		verdict := "It does not start now. " + jobVerdict(j, why.Sentence(currency), now, wall)
@@ -41,12 +34,53 @@ func (o *operator) startTrial(ctx context.Context, before *state.View, id worklo
 		return nil
 	}
 	if trial.Starts {
-		return starts(trial.Stops)
+		return startsNow(ctx, v, trial.Stops)
 	}
 	x := trial.Wait
 	why := x.Reasons[0].Without(workload.FigWouldStartAt)
 	return &sluicev1.StartTrial{Verdict: "It still waits. " + why.Sentence(currency) + adviceSentence(x, currency), Code: string(why.Code),
 		AdvisedBidMicroPerHour: int64(max(x.BreakEvenBid, 0)), BidUnknown: !x.Tried}
+}
+
+// stopsTrial answers a change that makes a job stop others. It returns nil for any other change, and if the server is too busy.
+func (o *operator) stopsTrial(ctx context.Context, before *state.View, id workload.JobID) *sluicev1.StartTrial {
+	v := o.core.View()
+	var victims []workload.JobID
+	switch j := v.Jobs.At(id); {
+	case j.Phase == workload.Active:
+		victims = stoppedFor(before, v, id)
+	case j.Phase == workload.Queued && !isFarBackInArray(v, j):
+		limited, cancel := context.WithTimeout(ctx, trialTimeout)
+		defer cancel()
+		victims, _ = o.core.WhatIf.TryQueuedStops(limited, v, j) // The change has succeeded, whatever becomes of the trial.
+	}
+	if len(victims) == 0 {
+		return nil
+	}
+	return startsNow(ctx, v, victims)
+}
+
+// maxArrayTrials keeps the release of a large array from computing a round for each of its jobs.
+const maxArrayTrials = 10
+
+// isFarBackInArray reports whether the maxArrayTrials jobs before a job belong to its array and are queued.
+func isFarBackInArray(v *state.View, j state.Job) bool {
+	array, _ := sweepOf(&j)
+	for back := workload.JobID(1); back <= maxArrayTrials; back++ {
+		earlier := v.Jobs.At(j.ID - min(back, j.ID))
+		if other, _ := sweepOf(&earlier); other != array || earlier.Phase != workload.Queued {
+			return false
+		}
+	}
+	return array != ""
+}
+
+func startsNow(ctx context.Context, v *state.View, victims []workload.JobID) *sluicev1.StartTrial {
+	visible, text := describeStops(rights(ctx, v), v, victims)
+	if text != "" {
+		text = " It stops " + text + "."
+	}
+	return &sluicev1.StartTrial{Starts: true, Verdict: "It starts now." + text, Stops: visible}
 }
 
 // adviceSentence states what the trials of bids found, after a space.

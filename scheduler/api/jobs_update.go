@@ -52,8 +52,12 @@ func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest
 		return nil, err
 	}
 	m := o.after(ctx, j.ID)
-	if (req.BidMicroPerHour != nil || req.Gpus != nil) && !req.GetSkipTrial() && j.Phase != workload.Active && !m.GetWithheld() {
+	switch {
+	case req.GetSkipTrial() || j.Phase == workload.Active || m.GetWithheld():
+	case req.BidMicroPerHour != nil || req.Gpus != nil:
 		m.Trial = o.startTrial(ctx, v, j.ID)
+	default:
+		m.Trial = o.stopsTrial(ctx, v, j.ID)
 	}
 	return m, nil
 }
