@@ -53,6 +53,8 @@ func (f *fakeServer) UpdateJob(_ context.Context, req *sluicev1.UpdateJobRequest
 		return nil, err
 	case j.GetWithheld():
 		return nil, workload.Errorf(workload.Denied, "job %s belongs to %s: admin may not act on it", j.GetId(), j.GetActor()).Hint("that is for %s and operators", j.GetActor())
+	case f.mode == "preempts" && !req.GetSkipTrial():
+		return preemptingJob(), nil
 	case req.BidMicroPerHour != nil:
 		j.BidMicroPerHour = req.GetBidMicroPerHour()
 		answer := proto.CloneOf(j)

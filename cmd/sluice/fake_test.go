@@ -284,6 +284,10 @@ func (f *fakeServer) ListJobs(_ context.Context, req *sluicev1.ListJobsRequest) 
 		resp.MarketMs, resp.MarketSpeed, resp.WallMs = base, slurmSpeed, slurmNow
 	}
 	for _, j := range f.jobs {
+		if f.mode == "queue" && j.GetId() == "17" {
+			f.asked["17"]++
+			f.passQueueTime(j)
+		}
 		if req.GetAll() || !cli.JobGone(j) {
 			resp.Jobs = append(resp.Jobs, proto.CloneOf(j))
 		}
@@ -300,6 +304,10 @@ func (f *fakeServer) GetJob(_ context.Context, req *sluicev1.GetJobRequest) (*sl
 		return nil, err
 	}
 	f.asked[j.GetId()]++
+	if f.mode == "queue" {
+		f.passQueueTime(j)
+		return proto.CloneOf(j), nil
+	}
 	if j.GetName() == "ending" || j.GetName() == "new" {
 		select {
 		case f.changes <- struct{}{}:

@@ -9,22 +9,32 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// errGone ends the watch of Await.
-var errGone = errors.New("the job is gone")
+// errReached ends the watch of Await.
+var errReached = errors.New("the job has reached the awaited state")
 
-// Await waits until a job and its processes have ended, and returns the job.
-func Await(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+// Await waits until a job has reached a state, such as JobGone, and returns the job. Meanwhile it reports why the job waits.
+func Await(ctx context.Context, c *client.Client, id string, reached func(*sluicev1.Job) bool, waits *WaitReporter) (*sluicev1.Job, error) {
 	var j *sluicev1.Job
 	err := c.Repeat(ctx, func() (err error) {
-		if j, err = c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id}); err == nil && JobGone(j) {
-			return errGone
+		if j, err = c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id}); err != nil {
+			return err
 		}
-		return err
+		if reached(j) {
+			return errReached
+		}
+		waits.Report(j)
+		return nil
 	})
-	if !errors.Is(err, errGone) {
+	if !errors.Is(err, errReached) {
 		return nil, err
 	}
 	return j, nil
+}
+
+// JobStarted reports whether a job's newest attempt has started.
+func JobStarted(j *sluicev1.Job) bool {
+	n := len(j.GetAttempts())
+	return n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0
 }
 
 // JobGone reports whether a job and its processes have ended. A cancelled job may still be saving what

@@ -106,7 +106,8 @@ func jobList(a *command.App, currency *string) output.List[*sluicev1.Job] {
 			{Name: "phase", Header: "PHASE", Cell: job.GetPhase, Colour: func(j job) output.Colour { return output.UseColour(j.GetPhase()) }},
 			{Name: "gpus", Header: "GPUS", Num: job.GetGpus},
 			{Name: "width", Header: "HOLDS", Num: job.GetWidth},
-			{Name: "bid", Header: "BID CUR/GPU-h", CSV: "bid_micro_per_hour", Num: job.GetBidMicroPerHour, Cell: func(j job) string { return workload.Decimal(j.GetBidMicroPerHour(), 4) }},
+			{Name: "bid", Header: "BID CUR/GPU-h", CSV: "bid_micro_per_hour", Num: job.GetBidMicroPerHour, Cell: formatBid,
+				Raw: func(j job) string { return fmt.Sprint(j.GetBidMicroPerHour()) }},
 			{Name: "submitted", Header: "SUBMITTED", Minor: true, Cell: func(j job) string { return a.Time(j.GetSubmittedMs()) }, Raw: func(j job) string { return display.Timestamp(j.GetSubmittedMs()) }},
 			{Name: "reason", Header: "REASON", Cell: func(j job) string { return display.OrUnknown(j.GetReason().GetCode()) }, Raw: func(j job) string { return j.GetReason().GetCode() }},
 			{Name: "started", Header: "STARTED", Wide: true, Cell: func(j job) string { return a.Time(j.GetStartedMs()) }, Raw: func(j job) string { return display.Timestamp(j.GetStartedMs()) }},
@@ -119,6 +120,14 @@ func jobList(a *command.App, currency *string) output.List[*sluicev1.Job] {
 			{Name: "why", Header: "WHY", Wide: true, Cell: func(j job) string { return output.Sentence(j.GetReason(), *currency) }},
 		},
 	}
+}
+
+// formatBid returns a job's price of a GPU-hour, or a dash if it has none.
+func formatBid(j *sluicev1.Job) string {
+	if j.GetBidMicroPerHour() == 0 {
+		return display.Unknown
+	}
+	return workload.Decimal(j.GetBidMicroPerHour(), 4)
 }
 
 // staleProgressAge is how old a job's last progress report must be for `sluice job show` to print its age.
@@ -154,7 +163,11 @@ func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 	if len(j.GetModels()) > 0 {
 		models = strings.Join(j.GetModels(), " or ")
 	}
-	l.Add("gang", "%s of %s, holds %d, bids %s per GPU-h", display.Count(j.GetGpus(), "GPU"), models, j.GetWidth(), workload.Decimal(j.GetBidMicroPerHour(), 4))
+	gang := fmt.Sprintf("%s of %s, holds %d", display.Count(j.GetGpus(), "GPU"), models, j.GetWidth())
+	if j.GetBidMicroPerHour() != 0 {
+		gang += ", bids " + formatBid(j) + " per GPU-h"
+	}
+	l.Add("gang", "%s", gang)
 	if p := describeProgress(j.GetProgress()); p != "" {
 		if age := time.Duration(j.GetProgress().GetAgeMs()) * time.Millisecond; age >= staleProgressAge {
 			p += "; no step for " + workload.FormatSpan(age.Truncate(time.Second))

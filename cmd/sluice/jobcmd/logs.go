@@ -58,12 +58,19 @@ func printLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest
 			req.Id = sweep[0].GetId()
 			fmt.Fprintf(a.Err, "this is %s, the first of %d jobs of an array\n", arrayJobName(sweep[0]), len(sweep))
 		}
+		if req.GetFollow() && !req.GetProgress() && req.GetAttempt() == 0 {
+			if _, err := cli.Await(ctx, c, req.GetId(), logIsDue, newWaitReporter(a)); err != nil {
+				return err
+			}
+		}
 		return CopyLogs(ctx, a, req)
 	}
 	out := cli.NewJobOutput(a.Out)
 	defer out.EndLine()
 	w := newLogWriter(a, out)
 	w.Tail = req.GetTail()
+	waits := cli.NewWaitReporter(w.Notice)
+	w.Status = func(j *sluicev1.Job, _ int32) { waits.Report(j) }
 	if len(sweep) > 0 {
 		return printSweepLogs(ctx, a, c, sweep, req, w)
 	}
@@ -72,6 +79,11 @@ func printLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest
 		return err
 	}
 	return printJobLogs(ctx, a, c, j, req, "", w)
+}
+
+// logIsDue reports whether the server can send a job's log, or say why there is none.
+func logIsDue(j *sluicev1.Job) bool {
+	return chooseAttempt(j, 0) != nil || j.GetWithheld() || workload.Phase(j.GetPhase()).Final()
 }
 
 // newLogWriter returns a writer of logs whose notices go to standard error, each on a line of its own.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/proto/client"
@@ -60,6 +61,7 @@ func queueCommand(a *command.App, verb, short string, change func(context.Contex
 				if err != nil {
 					return err
 				}
+				cli.ReportStart(a.Err, j)
 				return output.ShowOne(&a.Printer, j, (*sluicev1.Job).GetId, func(j *sluicev1.Job) {
 					fmt.Fprintf(a.Out, "job %s %s\n", j.GetId(), describeQueueState(j))
 				})

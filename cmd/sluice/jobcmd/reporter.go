@@ -48,17 +48,24 @@ func liveAttemptPhase(j *sluicev1.Job) workload.AttemptPhase {
 type jobReporter struct {
 	lines    statusLines
 	log      *cli.JobOutput
+	waits    *cli.WaitReporter
 	reported map[string]*reportedState // The key is the job's id.
 }
 
 // reportedState is what the user has been told about one job.
 type reportedState struct {
-	started, ended, lostFiles, warned int32  // These are numbers of attempts.
-	waitsFor                          string // This is a reason's code. Most figures change too often to be news.
+	started, ended, lostFiles, warned int32 // These are numbers of attempts.
 }
 
 func newJobReporter(a *command.App, log *cli.JobOutput) *jobReporter {
-	return &jobReporter{lines: statusLines{app: a}, log: log, reported: map[string]*reportedState{}}
+	r := &jobReporter{lines: statusLines{app: a}, log: log, reported: map[string]*reportedState{}}
+	r.waits = cli.NewWaitReporter(func(line string) { r.print(line, false) })
+	return r
+}
+
+// newWaitReporter returns the reporter of a command that says why jobs wait, but not when they start and stop.
+func newWaitReporter(a *command.App) *cli.WaitReporter {
+	return cli.NewWaitReporter(func(line string) { a.Warn("%s", line) })
 }
 
 // report prints what is new about a job, whose logs before attempt next have been shown.
@@ -72,13 +79,14 @@ func (r *jobReporter) report(j *sluicev1.Job, next int32) {
 		switch {
 		case at.GetNumber() >= next && at.GetStartedMs() != 0:
 			if state.started < at.GetNumber() {
-				state.started, state.waitsFor = at.GetNumber(), ""
+				state.started = at.GetNumber()
+				r.waits.Started(j)
 				r.print(describeStart(j, at), false)
 			}
 			r.reportLostFiles(j, at, state)
 			if warning := j.GetDiskWarning(); warning != "" && state.warned < at.GetNumber() {
 				state.warned = at.GetNumber()
-				r.print(fmt.Sprintf("Job %s is near its disk limit: %s. See: sluice job files usage", jobRef(j), warning), false)
+				r.print(fmt.Sprintf("Job %s is near its disk limit: %s. See: sluice job files usage", cli.JobRef(j), warning), false)
 			}
 			return
 		case at.GetNumber() >= next && at.GetEndedMs() != 0, at.GetNumber() < next && at.GetEndedMs() == 0:
@@ -92,39 +100,23 @@ func (r *jobReporter) report(j *sluicev1.Job, next int32) {
 		}
 	}
 	if !final {
-		r.reportWait(j, state)
+		r.reportWait(j)
 	}
 }
 
 func (r *jobReporter) reportLostFiles(j *sluicev1.Job, at *sluicev1.Attempt, state *reportedState) {
 	if why := at.GetFilesLost(); why != "" && state.lostFiles < at.GetNumber() {
 		state.lostFiles = at.GetNumber()
-		r.print(fmt.Sprintf("Job %s has lost its files: %s.", jobRef(j), why), false)
+		r.print(fmt.Sprintf("Job %s has lost its files: %s.", cli.JobRef(j), why), false)
 	}
 }
 
-func (r *jobReporter) reportWait(j *sluicev1.Job, state *reportedState) {
-	code, pulling := j.GetReason().GetCode(), len(j.GetPulls()) > 0
-	overwrites := pulling && r.lines.app.ErrTTY && j.GetSweep() == ""
-	goesAhead := code == "" || code == string(workload.CodeNew) || code == string(workload.CodeJob)
-	news := code
-	if code == string(workload.CodeDataLocal) { // One code covers a fetch and its failure.
-		news += causeOf(j.GetReason())
-	}
-	if goesAhead || (news == state.waitsFor && !overwrites) {
+func (r *jobReporter) reportWait(j *sluicev1.Job) {
+	if len(j.GetPulls()) > 0 && j.GetReason().GetCode() == string(workload.CodeImage) && r.lines.app.ErrTTY && j.GetSweep() == "" {
+		r.print(cli.DescribeWait(j), true) // A terminal shows the progress of the pull.
 		return
 	}
-	state.waitsFor = news
-	r.print(fmt.Sprintf("Job %s waits. %s", jobRef(j), output.DescribeReason(j.GetReason())), overwrites)
-}
-
-func causeOf(reason *sluicev1.Reason) string {
-	for _, f := range reason.GetFigures() {
-		if f.GetName() == string(workload.FigBecause) {
-			return f.GetText()
-		}
-	}
-	return ""
+	r.waits.Report(j)
 }
 
 func (r *jobReporter) print(line string, overwrites bool) {
@@ -132,24 +124,16 @@ func (r *jobReporter) print(line string, overwrites bool) {
 	r.lines.print(line, overwrites)
 }
 
-// jobRef returns the name by which commands find exactly this job.
-func jobRef(j *sluicev1.Job) string {
-	if j.GetSweep() != "" {
-		return arrayJobName(j)
-	}
-	return j.GetId()
-}
-
 func describeStart(j *sluicev1.Job, at *sluicev1.Attempt) string {
 	nodes := strings.Join(client.Nodes(at), ", ")
 	if at.GetNumber() == 1 {
-		return fmt.Sprintf("Job %s is running on %s.", jobRef(j), nodes)
+		return fmt.Sprintf("Job %s is running on %s.", cli.JobRef(j), nodes)
 	}
-	return fmt.Sprintf("Job %s is running again on %s, as attempt %d.", jobRef(j), nodes, at.GetNumber())
+	return fmt.Sprintf("Job %s is running again on %s, as attempt %d.", cli.JobRef(j), nodes, at.GetNumber())
 }
 
 func describeStop(j *sluicev1.Job, at *sluicev1.Attempt) string {
-	sentences := []string{fmt.Sprintf("Job %s has stopped in attempt %d.", jobRef(j), at.GetNumber())}
+	sentences := []string{fmt.Sprintf("Job %s has stopped in attempt %d.", cli.JobRef(j), at.GetNumber())}
 	if save := at.GetCheckpoint(); save != nil {
 		sentences = append(sentences, fmt.Sprintf("It saved step %d.", save.GetStep()))
 	}

@@ -38,7 +38,7 @@ type runOptions struct {
 	name, tenant, bid, time, grace, image, checkpointDir, array string
 	env, secrets, models, mounts, include, data, after          []string
 	detach, dryRun, print                                       bool
-	setup, from                                                 string
+	setup, from, priority                                       string
 	// choosesNodes is set unless the user has said how the GPUs are spread.
 	choosesNodes bool
 }
@@ -79,7 +79,8 @@ func RunCommand(a *command.App) *cobra.Command {
 	flags.StringSliceVar(&o.models, "model", nil, "acceptable GPU model: its name in sluice gpu list, or whole words of it")
 	flags.StringVar(&o.name, "name", "", "the job's name; default: the folder's")
 	flags.StringVar(&o.tenant, "tenant", "", "the tenant that owns the job")
-	flags.StringVar(&o.bid, "bid", "", `price of a GPU-hour, such as "2 USD/GPU-h"; default: the tenant's`)
+	flags.StringVar(&o.bid, "bid", "", `price of a GPU-hour, such as "2 USD/GPU-h"; default: the tenant's, if it has one`)
+	flags.StringVar(&o.priority, "priority", "", "low, normal or high; default: normal")
 	flags.StringVar(&o.time, "time", "", "limit on the total run time, such as 8h")
 	flags.StringVar(&o.grace, "grace", "", "time that the job gets to save a checkpoint before it is stopped, such as 2m")
 	flags.StringVar(&o.checkpointDir, "checkpoint-dir", training.DefaultCheckpointDir, "directory for checkpoints; a relative path is local to each node")
@@ -214,7 +215,7 @@ func followArray(ctx context.Context, a *command.App, c *client.Client, id strin
 	err = printSweepLogs(ctx, a, c, sweep, &sluicev1.JobLogsRequest{Follow: true}, w)
 	out.EndLine()
 	if err == nil {
-		sweep, err = awaitJobs(ctx, c, sweep)
+		sweep, err = awaitJobs(ctx, c, sweep, nil)
 	}
 	if errors.Is(ctx.Err(), context.Canceled) {
 		fmt.Fprintf(a.Err, "array %s goes on; sluice job logs -f %[1]s, sluice job cancel %[1]s\n", id)
@@ -222,7 +223,7 @@ func followArray(ctx context.Context, a *command.App, c *client.Client, id strin
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Err, "copy a job's files: sluice job cp %s: job-%[1]s\n", jobRef(sweep[0]))
+	fmt.Fprintf(a.Err, "copy a job's files: sluice job cp %s: job-%[1]s\n", cli.JobRef(sweep[0]))
 	return reportOutcome(ctx, a, c, sweep)
 }
 
@@ -278,7 +279,7 @@ func (o runOptions) buildSpec(getenv func(string) string, folder string, argv []
 		"gang":       dropEmptyValues(map[string]any{"gpus": o.gpus, "perNode": o.perNode, "models": o.models, "files": o.files}),
 		"run":        dropEmptyValues(map[string]any{"command": argv[:1], "image": o.image, "mounts": o.mounts, "data": o.data, "results": o.after}),
 		"checkpoint": dropEmptyValues(map[string]any{"dir": o.checkpointDir, "grace": o.grace, "from": o.from}),
-		"value":      dropEmptyValues(map[string]any{"bid": o.bid}),
+		"value":      dropEmptyValues(map[string]any{"bid": o.bid, "priority": o.priority}),
 		"limits":     dropEmptyValues(map[string]any{"time": o.time, "attempts": o.attempts}),
 	})
 	if o.array != "" {

@@ -22,7 +22,8 @@ func TestRunFlagsBecomeKeys(t *testing.T) {
 		spec, array, err := o.buildSpec(func(string) string { return "" }, "folder", []string{"true"})
 		return config.RenderJob(spec) + array, err
 	}
-	got, err := build(runOptions{image: image, mounts: []string{"/data:/set:ro"}, models: []string{"RTX 3080"}, attempts: 1, array: "0-3,7%2"})
+	got, err := build(runOptions{image: image, mounts: []string{"/data:/set:ro"}, models: []string{"RTX 3080"}, attempts: 1, array: "0-3,7%2",
+		priority: "low"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +31,11 @@ func TestRunFlagsBecomeKeys(t *testing.T) {
 	if err != nil || len(spec.Run.Mounts) != 1 || len(spec.Gang.Models) != 1 || spec.Limits.Attempts != 1 || len(array.Indices) != 5 || spec.Group.Parallel != 2 {
 		t.Errorf("got %v for\n%swant a mount, a model, one attempt and five jobs, two at once", err, got)
 	}
+	if got := spec.Value.Priority; got != "low" {
+		t.Errorf("got the priority %q, want low", got)
+	}
 	for want, o := range map[string]runOptions{
+		"--priority:":                   {priority: "urgent"},
 		"--mount:":                      {image: image, mounts: []string{"data"}},
 		"--array:":                      {array: "3-x"},
 		`--array: invalid limit "many"`: {array: "0-3%many"},

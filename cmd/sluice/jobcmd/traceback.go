@@ -95,7 +95,7 @@ func printFailure(ctx context.Context, c *client.Client, out io.Writer, j *sluic
 		for _, line := range lines {
 			fmt.Fprintf(out, "  %s\n", cli.Clean(fmt.Sprintf("%.500s", line)))
 		}
-		fmt.Fprintf(out, "next: sluice job logs %s --node %s\n", jobRef(j), node)
+		fmt.Fprintf(out, "next: sluice job logs %s --node %s\n", cli.JobRef(j), node)
 		return
 	}
 }

@@ -18,9 +18,6 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// maxTrials is for how many waiting jobs of one command the server says whether they start. Each takes several decisions.
-const maxTrials = 10
-
 type updateOptions struct {
 	bid, priority, time, deadline string
 	gpus, perNode                 int64
@@ -33,7 +30,8 @@ func updateCommand(a *command.App) *cobra.Command {
 		Short: "Change the bid or the limits of jobs, which keep their checkpoints",
 		Long: "Change the bid or the limits of jobs that have not ended. A job keeps its id, its checkpoint\n" +
 			"and its waiting time. A running job goes on and pays its new bid, but keeps its GPUs.\n" +
-			"After a new bid for a waiting job, the answer says whether it starts, or which bid would do.\n\n" + sweepHelp,
+			"After a new bid for a waiting job, the answer says whether it starts, or which bid would do.\n" +
+			"If a change makes the job preempt others, the answer names them.\n\n" + sweepHelp,
 		Example: `  sluice job update 12 --bid "2.40 USD/GPU-h"`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			return command.Arguments("JOB")(cmd, args[:min(len(args), 1)])
@@ -55,8 +53,9 @@ func updateCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			trials, typedMs := 0, req.GetTimeMs()
+			printsTrial := req.BidMicroPerHour != nil || req.Gpus != nil
 			return changeEach(a, ids, func(id string) error {
-				req.Id, req.SkipTrial = id, trials >= maxTrials
+				req.Id, req.SkipTrial = id, trials >= cli.MaxTrials
 				if strings.HasPrefix(o.time, "+") {
 					if req.TimeMs, err = extendedLimit(cmd.Context(), c, id, typedMs); err != nil {
 						return err
@@ -66,10 +65,13 @@ func updateCommand(a *command.App) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if j.GetPhase() != string(workload.Active) {
+				if j.GetPhase() != string(workload.Active) && len(j.GetTrial().GetStops()) == 0 {
 					trials++
 				}
-				return output.ShowOne(&a.Printer, j, (*sluicev1.Job).GetId, func(j *sluicev1.Job) { printUpdated(a, j) })
+				if !printsTrial {
+					cli.ReportStart(a.Err, j)
+				}
+				return output.ShowOne(&a.Printer, j, (*sluicev1.Job).GetId, func(j *sluicev1.Job) { printUpdated(a, j, printsTrial) })
 			})
 		},
 	}
@@ -150,13 +152,16 @@ func checkCurrency(ctx context.Context, c *client.Client, currency string) error
 	return err
 }
 
-func printUpdated(a *command.App, j *sluicev1.Job) {
-	fmt.Fprintf(a.Out, "job %s is updated: it %s and bids %s per GPU-h", j.GetId(), output.DescribePhase(j.GetPhase()), workload.Decimal(j.GetBidMicroPerHour(), 4))
+func printUpdated(a *command.App, j *sluicev1.Job, withTrial bool) {
+	fmt.Fprintf(a.Out, "job %s is updated: it %s", j.GetId(), output.DescribePhase(j.GetPhase()))
+	if j.GetBidMicroPerHour() != 0 {
+		fmt.Fprintf(a.Out, " and bids %s per GPU-h", formatBid(j))
+	}
 	if save := j.GetCheckpoint(); save != nil {
 		fmt.Fprintf(a.Out, "; it keeps its checkpoint of step %d", save.GetStep())
 	}
 	fmt.Fprintln(a.Out)
-	if trial := j.GetTrial(); trial != nil {
+	if trial := j.GetTrial(); trial != nil && withTrial {
 		a.Say("%s\n", cli.Clean(output.WithCode(trial.GetVerdict(), trial.GetCode())))
 	}
 }

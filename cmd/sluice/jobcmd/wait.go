@@ -23,7 +23,7 @@ func waitCommand(a *command.App) *cobra.Command {
 		Use:   "wait JOB",
 		Short: "Wait until a job has ended; exits with the job's own exit code",
 		Long: "Wait until a job has ended, and exit with the job's own exit code. For an array that is\n" +
-			"the code of the first index that failed.\n\n" + sweepHelp,
+			"the code of the first index that failed. While a job is queued, standard error says why.\n\n" + sweepHelp,
 		Args: command.Arguments("JOB"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
@@ -44,7 +44,7 @@ func waitAndReport(ctx context.Context, a *command.App, id string, limit time.Du
 	if err != nil {
 		return err
 	}
-	jobs, err := awaitAll(ctx, c, id)
+	jobs, err := awaitAll(ctx, c, id, newWaitReporter(a))
 	if err != nil {
 		if limit > 0 && ctx.Err() == context.DeadlineExceeded {
 			return workload.Errorf(workload.Unavailable, "job %s has not ended within %s", id, limit).Hint("the job continues; wait again with sluice job wait %s", id)
@@ -77,25 +77,25 @@ func reportOutcome(ctx context.Context, a *command.App, c *client.Client, jobs [
 }
 
 // awaitAll waits for the end of a job, or of all jobs of an array.
-func awaitAll(ctx context.Context, c *client.Client, id string) ([]*sluicev1.Job, error) {
+func awaitAll(ctx context.Context, c *client.Client, id string, waits *cli.WaitReporter) ([]*sluicev1.Job, error) {
 	jobs, err := selectSweep(ctx, c, id)
 	if err != nil {
 		return nil, err
 	}
 	if len(jobs) == 0 {
-		j, err := cli.Await(ctx, c, id)
+		j, err := cli.Await(ctx, c, id, cli.JobGone, waits)
 		return []*sluicev1.Job{j}, err
 	}
-	return awaitJobs(ctx, c, jobs)
+	return awaitJobs(ctx, c, jobs, waits)
 }
 
 // awaitJobs replaces each job by its state at its end.
-func awaitJobs(ctx context.Context, c *client.Client, jobs []*sluicev1.Job) (_ []*sluicev1.Job, err error) {
+func awaitJobs(ctx context.Context, c *client.Client, jobs []*sluicev1.Job, waits *cli.WaitReporter) (_ []*sluicev1.Job, err error) {
 	for i, j := range jobs {
 		if cli.JobGone(j) {
 			continue
 		}
-		if jobs[i], err = cli.Await(ctx, c, j.GetId()); err != nil {
+		if jobs[i], err = cli.Await(ctx, c, j.GetId(), cli.JobGone, waits); err != nil {
 			return nil, err
 		}
 	}

@@ -127,16 +127,7 @@ func (p *Printer) ShortTime(ms, ref int64) string {
 
 // Sentence returns the server's text for a reason. If there is none, it builds the text from the
 // reason's code and figures.
-func Sentence(r *sluicev1.Reason, currency string) string {
-	if r.GetText() != "" || r.GetCode() == "" {
-		return r.GetText()
-	}
-	reason := workload.Reason{Code: workload.Code(r.GetCode())}
-	for _, f := range r.GetFigures() {
-		reason.Figures = append(reason.Figures, workload.Figure{Name: f.GetName(), Value: f.GetValue(), Text: f.GetText(), Unit: workload.FigureUnit(f.GetUnit())})
-	}
-	return reason.Sentence(currency)
-}
+func Sentence(r *sluicev1.Reason, currency string) string { return cli.ReasonSentence(r, currency) }
 
 // DescribePlan names a scheduling plan, and says how far it can be from the optimum.
 func DescribePlan(p *sluicev1.PlanSummary, currency string) string {

@@ -225,7 +225,7 @@ func runInPlaceholderJob(ctx context.Context, a *command.App, s slurm.Step) erro
 	}
 	defer ForwardSignals(ctx, a, c, id)()
 	cancelPlaceholder := func() { cancelJob(ctx, a, c, id) }
-	j, err := awaitRunning(ctx, a, c, id, s.Patience)
+	j, err := awaitRunning(ctx, c, id, s.Patience, cli.NewToolWaitReporter(a.Err, "srun", s.Quiet))
 	if err != nil {
 		cancelPlaceholder()
 		return err
@@ -281,24 +281,13 @@ func submitPlaceholder(ctx context.Context, a *command.App, tool, name string, o
 const minImmediateWait = 5 * time.Second
 
 // awaitRunning waits until a job runs, but no longer than the timeout if one is given.
-func awaitRunning(ctx context.Context, a *command.App, c *client.Client, id string, timeout time.Duration) (*sluicev1.Job, error) {
-	var job *sluicev1.Job
+func awaitRunning(ctx context.Context, c *client.Client, id string, timeout time.Duration, waits *cli.WaitReporter) (*sluicev1.Job, error) {
 	waiting, cancel := ctx, func() {}
 	if timeout > 0 {
 		waiting, cancel = context.WithTimeout(ctx, max(timeout, minImmediateWait))
 	}
 	defer cancel()
-	err := c.Repeat(waiting, func() error {
-		j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
-		if err != nil {
-			return err
-		}
-		if n := len(j.GetAttempts()); cli.JobGone(j) || (n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0) {
-			job = j
-			return command.ErrDone
-		}
-		return nil
-	})
+	job, err := cli.Await(waiting, c, id, startedOrGone, waits)
 	switch {
 	case job == nil && waiting.Err() != nil && ctx.Err() == nil:
 		return nil, workload.Errorf(workload.Conflict, "Unable to allocate resources: Requested nodes are busy").Hint("without --immediate the job waits for them")
@@ -309,6 +298,8 @@ func awaitRunning(ctx context.Context, a *command.App, c *client.Client, id stri
 	}
 	return job, nil
 }
+
+func startedOrGone(j *sluicev1.Job) bool { return cli.JobStarted(j) || cli.JobGone(j) }
 
 // inAllocation reports whether the caller runs under salloc, so that the steps of srun belong to
 // that job.

@@ -92,15 +92,16 @@ func runStepAsJob(ctx context.Context, a *command.App, s slurm.Step) error {
 		fmt.Fprintf(a.Err, "srun: job %s queued and waiting for resources\n", ids[0])
 	}
 	defer ForwardSignals(ctx, a, c, ids[0])()
+	waits := cli.NewToolWaitReporter(a.Err, "srun", s.Quiet)
 	if s.Patience > 0 {
-		if _, err := awaitRunning(ctx, a, c, ids[0], s.Patience); err != nil && ctx.Err() == nil {
+		if _, err := awaitRunning(ctx, c, ids[0], s.Patience, waits); err != nil && ctx.Err() == nil {
 			cancelJob(ctx, a, c, ids[0])
 			return err
 		}
 	}
 	var ended *sluicev1.Job
-	if err = followLogs(ctx, a, c, ids[0]); err == nil {
-		ended, err = cli.Await(ctx, c, ids[0])
+	if err = followLogs(ctx, a, c, ids[0], waits); err == nil {
+		ended, err = cli.Await(ctx, c, ids[0], cli.JobGone, waits)
 	}
 	switch {
 	case err == nil && cli.JobExitCode(ended) != 0:
@@ -119,26 +120,9 @@ func cancelJob(ctx context.Context, a *command.App, c *client.Client, id string)
 
 // followLogs waits until a job has started and shows its output until it ends. A job that ends
 // before it starts has no output.
-func followLogs(ctx context.Context, a *command.App, c *client.Client, id string) error {
-	started := false
-	err := c.Repeat(ctx, func() error {
-		j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
-		if err != nil {
-			return err
-		}
-		if n := len(j.GetAttempts()); n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0 {
-			started = true
-			return command.ErrDone
-		}
-		if cli.JobGone(j) {
-			return command.ErrDone
-		}
-		return nil
-	})
-	if !errors.Is(err, command.ErrDone) || !started {
-		if errors.Is(err, command.ErrDone) {
-			err = nil
-		}
+func followLogs(ctx context.Context, a *command.App, c *client.Client, id string, waits *cli.WaitReporter) error {
+	j, err := cli.Await(ctx, c, id, startedOrGone, waits)
+	if err != nil || !cli.JobStarted(j) {
 		return err
 	}
 	return jobcmd.CopyLogs(ctx, a, &sluicev1.JobLogsRequest{Id: id, Follow: true})

@@ -62,7 +62,7 @@ func salloc(ctx context.Context, a *command.App, args []string) error {
 	}
 	printStatus("Pending job allocation %s", id)
 	printStatus("job %s queued and waiting for resources", id)
-	j, err := awaitRunning(ctx, a, c, id, s.Patience)
+	j, err := awaitRunning(ctx, c, id, s.Patience, cli.NewToolWaitReporter(a.Err, "salloc", s.Quiet))
 	if err != nil {
 		cancelJob(ctx, a, c, id)
 		printStatus("Job allocation %s has been revoked.", id)

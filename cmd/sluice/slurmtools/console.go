@@ -88,6 +88,7 @@ func (a *app) scontrolWait(ctx context.Context, words []string) error {
 	if err := checkJobs("scontrol", refs); err != nil {
 		return err
 	}
+	waits := cli.NewToolWaitReporter(a.err, "scontrol", a.quiet)
 	for warned := false; ; warned = true {
 		jobs, err := a.fetchJobs(ctx, everyJob(), refs...)
 		if err != nil {
@@ -108,6 +109,7 @@ func (a *app) scontrolWait(ctx context.Context, words []string) error {
 		if !warned {
 			fmt.Fprintln(a.err, "scontrol: Waiting for nodes to boot")
 		}
+		waits.Report(jobs[at].Job)
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

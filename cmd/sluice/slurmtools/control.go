@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/agent/runner/batch"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
@@ -58,6 +59,7 @@ func (a *app) scontrol(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	a.quiet = a.quiet || given.has("quiet") // The option also covers the commands that scontrol prompts for.
 	at := func(i int) string {
 		if i < len(words) {
 			return words[i]
@@ -160,6 +162,7 @@ func (a *app) scontrolJobs(ctx context.Context, verb string, args []string) erro
 }
 
 func (a *app) scontrolJob(ctx context.Context, c *client.Client, verb string, j slurmJob) error {
+	var changed *sluicev1.Job
 	var err error
 	switch verb {
 	case "hold":
@@ -167,17 +170,24 @@ func (a *app) scontrolJob(ctx context.Context, c *client.Client, verb string, j 
 	case "holdu", "uhold":
 		_, err = c.HoldJob(ctx, &sluicev1.HoldJobRequest{Id: j.GetId(), ForOwner: true})
 	case "release":
-		_, err = a.release(ctx, c, j.GetId())
+		changed, err = a.release(ctx, c, j.GetId())
 	case "suspend", "resume":
 		err = suspend(ctx, c, j.GetId(), verb == "suspend")
 	default:
-		_, err = a.requeue(ctx, c, j.GetId(), verb == "requeuehold")
+		changed, err = a.requeue(ctx, c, j.GetId(), verb == "requeuehold")
 		if err == nil && batch.Inside(a.env) && j.GetId() == a.env("SLUICE_JOB") {
 			batch.Requeued(a.env)
 		}
 	}
+	a.reportStart(changed)
 	if workload.KindOf(err) == workload.Denied {
 		return workload.Errorf(workload.Denied, "%s for job %s", slurmDenied, j.id()).Hint("%s", workload.NextOf(err))
 	}
 	return err
+}
+
+func (a *app) reportStart(changed *sluicev1.Job) {
+	if !a.quiet {
+		cli.ReportStart(a.err, changed)
+	}
 }

@@ -39,6 +39,7 @@ type app struct {
 	env      func(string) string
 	now      func() time.Time
 	argv     []string // argv holds the tool's name and arguments.
+	quiet    bool     // quiet is set by scontrol --quiet.
 	// dryRunJob receives the result of the dry run with which --test-only asks when the job would start.
 	dryRunJob *sluicev1.Job
 }

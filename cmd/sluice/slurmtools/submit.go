@@ -82,9 +82,10 @@ func (a *app) sbatch(ctx context.Context, args []string) error {
 	if !j.Wait {
 		return nil
 	}
+	waits := cli.NewToolWaitReporter(a.err, "sbatch", a.isQuiet(j))
 	worst := 0
 	for _, id := range ids {
-		ended, err := cli.Await(ctx, c, id)
+		ended, err := cli.Await(ctx, c, id, cli.JobGone, waits)
 		if err != nil {
 			return err
 		}
@@ -167,7 +168,7 @@ func (a *app) submitSlurm(ctx context.Context, c *client.Client, j slurm.Job, dr
 	for _, line := range j.Given {
 		fmt.Fprintf(a.err, "%s: %s\n", cmp.Or(j.Tool(), "sbatch"), clean(line))
 	}
-	if !j.Quiet && (!j.Parsable || !oneStream(a.out, a.err)) {
+	if !a.isQuiet(j) {
 		a.warnSlurm(j)
 	}
 	if box := j.Container; box != nil {
@@ -250,6 +251,9 @@ func (a *app) submitArray(ctx context.Context, c *client.Client, j slurm.Job, dr
 	}
 	return ids, err
 }
+
+// isQuiet reports whether a submission keeps its remarks off standard error.
+func (a *app) isQuiet(j slurm.Job) bool { return j.Quiet || (j.Parsable && oneStream(a.out, a.err)) }
 
 // oneStream reports whether a program reads both outputs as one, as with 2>&1. With --parsable, such a
 // program takes all that it reads for the job's id.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
@@ -59,6 +60,7 @@ func (a *app) scontrolUpdate(ctx context.Context, words []string) error {
 	if err != nil {
 		return err
 	}
+	trials := 0
 	var failed []error
 	before := map[string][]slurmJob{} // The key is the user.
 	for i, j := range live {
@@ -71,7 +73,12 @@ func (a *app) scontrolUpdate(ctx context.Context, words []string) error {
 		if i > 0 { // One job's update sets the limit for its whole array.
 			req.Parallel = nil
 		}
-		_, err := c.UpdateJob(ctx, req)
+		req.SkipTrial = a.quiet || u.Hold || trials >= cli.MaxTrials
+		changed, err := c.UpdateJob(ctx, req)
+		a.reportStart(changed)
+		if changed.GetPhase() == string(workload.Queued) && len(changed.GetTrial().GetStops()) == 0 {
+			trials++
+		}
 		if err == nil && u.Hold {
 			_, err = a.hold(ctx, c, j.GetId())
 		}
@@ -97,7 +104,7 @@ func checkUpdateTarget(words []string) error {
 
 // updateOf builds the request that applies an update to one job.
 func updateOf(u slurm.Update, j slurmJob, jobs []slurmJob) *sluicev1.UpdateJobRequest {
-	req := &sluicev1.UpdateJobRequest{Id: j.GetId(), Name: u.Name, Tenant: u.Account, Env: map[string]string{}, SkipTrial: true}
+	req := &sluicev1.UpdateJobRequest{Id: j.GetId(), Name: u.Name, Tenant: u.Account, Env: map[string]string{}}
 	for name, value := range u.Env { // Order does not matter in a copy.
 		req.Env[name] = value
 	}
