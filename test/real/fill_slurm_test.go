@@ -121,6 +121,7 @@ func (r filledRun) compare(t *testing.T, alone filledRun) {
 
 // filledJob first lists the miners on its own GPUs. Other tests have miners of the same names in other networks.
 const filledJob = `#!/bin/sh
+[ -z "$SLURM_GPUS_ON_NODE" ] || : "${CUDA_VISIBLE_DEVICES:?}"
 gpus=$(echo "${CUDA_VISIBLE_DEVICES:-none}" | tr , '|')
 pgrep --ns $$ --nslist net -f "worker practice.$SLURMD_NODENAME-($gpus) " >"$1/found-$SLURM_JOB_ID"
 [ $? -le 1 ] && touch "$1/started-$SLURM_JOB_ID"

@@ -60,7 +60,9 @@ func startSlurm(h *home, gpus int, settings string) realGuest {
 	conf := h.write("slurm.conf", strings.ReplaceAll(slurmConf, "gpu:2", fmt.Sprint("gpu:", gpus))+settings)
 	var gres strings.Builder
 	for i := range gpus {
-		fmt.Fprintf(&gres, "Name=gpu File=%s\n", h.write(fmt.Sprint("gpu", i), ""))
+		device := fmt.Sprint("/run/gpu", i)
+		h.run("mknod", device, "c", "1", "3") // Slurm names a job's GPUs only if they are devices. This is /dev/null.
+		fmt.Fprintf(&gres, "Name=gpu File=%s\n", device)
 	}
 	h.write("gres.conf", gres.String())
 	h.env = append(h.env, "SLURM_CONF="+conf)
