@@ -5,24 +5,25 @@ package real
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 )
 
-// A tenant's member does the first errands from a laptop, while the cluster mines.
+// A tenant's member does the first errands from a laptop, while the cluster mines. No job has a price.
 func TestFirstDay(t *testing.T) {
 	torch := filepath.Dir(environment(t, "torch"))
 	if !onOwnMachine(t, "busybox-static", "crun", "iproute2", "openssh-client", "openssh-server") {
 		return
 	}
 	c := bootCluster(newHome(t), torch)
-	c.install()
-	c.startMining()
-
-	c.followPage("start/first-job.md", "valid; nothing was submitted", "node 0 of 1, attempt 1, sees 0,1", "SUCCEEDED", " of processor time",
-		" GPU-h for ", "is queued", "held", "active, and held once this attempt ends", "cancelled",
-		"attempt 1 has 1 GPU and these files: train.sh\n")
+	for _, node := range c.nodes {
+		node.unitEnv = []string{simulatedGPUs}
+	}
+	c.installAsPrinted()
+	c.applyMiningPolicy("sim")
+	c.awaitAllMining()
+	c.followFirstJob()
+	c.followPage("jobs/from-slurm.md", "1: rank 1 of 2 on n", "0: head on n", "2: worker 2 sees ")
 	c.trainAndFetch()
 	c.callService()
 	c.drainUnderJobs()
@@ -31,7 +32,10 @@ func TestFirstDay(t *testing.T) {
 	c.server.shell("root", "sluice ledger verify")
 }
 
+// startMining also gives the default tenant a price above mining's income. Tests of the first guides must not use it.
 func (c *installedCluster) startMining() {
+	const tenant = "{kind: Tenant, name: default, transferPrice: 0.20 USD/GPU-h, limits: {minBid: 0 USD/GPU-h}}"
+	c.server.types("echo '" + tenant + "' | sluice policy apply --yes -f -")
 	c.applyMiningPolicy("sim")
 	c.awaitAllMining()
 }
@@ -68,13 +72,7 @@ func (c *installedCluster) onLaptop(script string, wants ...string) {
 // followPage types the commands of a page of the manual on the laptop.
 func (c *installedCluster) followPage(page string, wants ...string) {
 	c.laptop.t.Helper()
-	text, err := os.ReadFile(filepath.Join("../../docs", page))
-	check(c.laptop.t, err)
-	var script strings.Builder
-	for _, block := range regexp.MustCompile("(?ms)^```sh\n(.*?)^```$").FindAllSubmatch(text, -1) {
-		script.Write(block[1])
-	}
-	c.onLaptop(script.String(), wants...)
+	c.onLaptop(strings.Join(shellBlocksOf(c.laptop.t, page), ""), wants...)
 }
 
 // callService fetches a file from the endpoint that Sluice lists for a replica.
@@ -86,7 +84,6 @@ job:
   gang: {gpus: 1}
   run:
     command: [sh, -c, 'echo greetings >index.html; echo "requests 0" >metrics; exec /srv/python/bin/python -m http.server --bind "$SLUICE_HOST" "$SLUICE_PORT"']
-  value: {bid: 0.20 USD/GPU-h}
 replicas: {min: 1, max: 1, each: 16}
 serve: {ready: /, load: [requests]}
 END`)

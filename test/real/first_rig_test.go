@@ -80,6 +80,8 @@ func TestYourFirstRig(t *testing.T) {
 	}
 	r.world.mu.Unlock()
 
+	r.trainThroughPriceSpikes()
+
 	changed := r.server.types(blocksOf(t, rigPage, "Change it", 1)[0]...)
 	if !strings.Contains(changed, "Tariff/main") || strings.Contains(changed, "Pool/") || strings.Contains(changed, "Cluster/") {
 		t.Errorf("got the changes\n%s\nwant one of Tariff/main alone", changed)
@@ -165,7 +167,10 @@ func (r *firstRig) checkPolicy() {
 	}
 }
 
-type rigDevice struct{ ID, Kind, Use, Coin, Reason string }
+type rigDevice struct {
+	ID, Kind, Use, Coin, Reason string
+	Money                       struct{ Revenue int64 } `json:"money_per_hour"`
+}
 
 // waitFor waits until a number of devices match.
 func (r *firstRig) waitFor(what string, match func(rigDevice) bool, want int) {
@@ -214,7 +219,44 @@ for _ in range(100):
     optimizer.step()
 print(f"weight {weight.item():.2f}, as root: {os.getuid() == 0}")
 END
-sluice run --gpus 2 --bid "0.50 USD/GPU-h" -- python train.py`, "weight 3.00, as root: False")
+sluice run --gpus 2 -- python train.py`, "weight 3.00, as root: False")
+}
+
+// coinSpike makes ETC pay a card about 2.50 USD/h, which is a hundred times its usual revenue.
+const coinSpike = `{kind: Feed, name: spike, sources: [{value: "0.5"}], currency: USD, unit: USD/MH/day}
+---
+{kind: Coin, name: ETC, algorithm: etchash, hashprice: {feed: spike}}`
+
+// trainThroughPriceSpikes gives four GPUs to jobs without a price. They must keep them while mining pays far more,
+// and then while power is so expensive that the other GPUs park.
+func (r *firstRig) trainThroughPriceSpikes() {
+	const taken, others = 4, rigGPUs - 4
+	r.onLaptop(r.shareStockScript() + `train='python train.py && until [ -e /srv/project/end ]; do sleep 1; done'
+sluice run --detach --name folder --gpus 2 -- sh -c "$train"
+sluice slurm sbatch --job-name=batch --gres=gpu:2 --wrap "$train"`)
+	jobs := []string{"folder", "batch"}
+	for _, job := range jobs {
+		r.laptop.await("member", "sluice job logs "+job, "weight 3.00")
+	}
+	if cards, _ := r.world.busy(240); cards != others {
+		r.t.Errorf("got %d mining cards beside the jobs, want %d", cards, others)
+	}
+
+	r.server.types("echo '" + coinSpike + "' | sluice policy apply --yes -f -")
+	r.waitFor("mining pays more", func(g rigDevice) bool { return g.Coin == "ETC" && g.Money.Revenue > 2e6 }, others)
+	r.server.types("sluice policy set --yes Tariff/main 'bands.price=50 USD/kWh'")
+	r.waitFor("the other GPUs park", func(g rigDevice) bool { return g.Kind == "gpu" && g.Use == "parked" }, others)
+	r.server.types("sluice policy set --yes Tariff/main 'bands.price=0.06 USD/kWh'")
+
+	r.onLaptop("touch /srv/project/end")
+	for _, job := range jobs {
+		r.onLaptop("sluice job wait " + job)
+		r.server.prints("sluice job list --all --search "+job+" --no-headers --columns attempts", "^1$")
+	}
+	r.server.until("the jobs' GPUs mine again", func() (bool, string) { // The parked ones wait for their minimum dwell.
+		cards, _ := r.world.busy(240)
+		return cards >= taken, r.server.types("sluice gpu list")
+	})
 }
 
 // accounts holds the books, and the pools and the meter just before and after the books were read.

@@ -3,8 +3,13 @@
 package real
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
+
+	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
 )
 
 // installedCluster is a server, two nodes and a laptop, set up by the manual's commands.
@@ -20,6 +25,42 @@ func bootCluster(h *home, python string) *installedCluster {
 	return &installedCluster{server: hosts["s1"], nodes: []*host{hosts["n1"], hosts["n2"]}, laptop: hosts["laptop"]}
 }
 
+const simulatedGPUs = "SLUICE_SIM=4xRTX 3080"
+
+// equipNodes gives each node four GPUs behind a scripted NVML, which the agent finds without any setting.
+func (c *installedCluster) equipNodes() {
+	t := c.server.t
+	check(t, os.Mkdir(driverDir, 0o755))
+	_, err := nvmlfake.Build(driverDir)
+	check(t, err)
+	for _, node := range c.nodes {
+		var gpus []nvmlfake.GPU
+		for slot := range 4 {
+			gpus = append(gpus, nvmlfake.New(fmt.Sprint("GPU-", node.name, slot), slot))
+		}
+		driver := nvmlfake.NewScript(t)
+		driver.Path = filepath.Join(driverDir, node.name)
+		driver.Set(nil, gpus...)
+		node.unitEnv = append(driver.Env(), "LD_LIBRARY_PATH="+driverDir)
+	}
+}
+
+// installAsPrinted types the guide to installing, and nothing else. The laptop's user is the guide's alice.
+func (c *installedCluster) installAsPrinted() {
+	const page = "admin/install.md"
+	t := c.server.t
+	c.server.types(blocksOf(t, page, "A cluster", 1)[0]...)
+	adding := blocksOf(t, page, "Add nodes", 2)
+	token := strings.Fields(strings.TrimPrefix(c.server.types(adding[0]...), "sluice node join"))[0]
+	for _, node := range c.nodes {
+		for _, command := range adding[1] {
+			node.types(strings.Replace(command, "TOKEN", token, 1))
+		}
+	}
+	invite := blocksOf(t, page, "Add people", 1)[0][0]
+	c.onLaptop(c.server.types(strings.ReplaceAll(invite, "alice", "member")))
+}
+
 // install sets the cluster up, with four simulated GPUs on each node.
 func (c *installedCluster) install() { c.installWith(nil) }
 
@@ -32,7 +73,7 @@ func (c *installedCluster) installWith(flags map[string]string) {
 	instructions := c.server.types("sluice cluster init --servers s1 --nodes " + strings.Join(names, ",") + " --cap 120kW")
 	c.server.types("systemctl enable --now sluice-server")
 	for _, node := range c.nodes {
-		node.unitEnv = []string{"SLUICE_SIM=4xRTX 3080"}
+		node.unitEnv = []string{simulatedGPUs}
 		c.join(node, regexp.MustCompile(`sluice node join `+node.name+` .*`).FindString(instructions)+flags[node.name])
 	}
 	c.admitMember()

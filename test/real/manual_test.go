@@ -27,3 +27,23 @@ func blocksOf(t testing.TB, page, title string, want int) (blocks [][]string) {
 	}
 	return blocks
 }
+
+// shellBlocksOf returns the blocks of a page of the manual that are marked as sh.
+func shellBlocksOf(t testing.TB, page string) (blocks []string) {
+	t.Helper()
+	text := read(t, filepath.Join("../../docs", page))
+	for _, block := range regexp.MustCompile("(?ms)^```sh\n(.*?)^```$").FindAllStringSubmatch(text, -1) {
+		blocks = append(blocks, block[1])
+	}
+	return blocks
+}
+
+// quoteOf returns what the group of a pattern first matches on a page of the manual.
+func quoteOf(t testing.TB, page, pattern string) string {
+	t.Helper()
+	match := regexp.MustCompile("(?s)" + pattern).FindStringSubmatch(read(t, filepath.Join("../../docs", page)))
+	if match == nil {
+		t.Fatalf("%s: got no match of %q, want that step", page, pattern)
+	}
+	return match[1]
+}

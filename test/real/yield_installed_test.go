@@ -53,7 +53,8 @@ func (s installedSlurm) installSlurm() {
 	linkSlurmDaemons(s.home)
 	s.run("/usr/sbin/mungekey", "--keyfile", "/srv/munge.key")
 	for _, m := range append([]*host{s.server}, s.nodes...) {
-		m.shell("root", "mkdir -p /etc/slurm /run/munge /run/slurm/state /var/lib/munge; touch /run/gpu0 /run/gpu1")
+		m.shell("root", "mkdir -p /etc/slurm /run/munge /run/slurm/state /var/lib/munge")
+		m.shell("root", "mknod /run/gpu0 c 1 3; mknod /run/gpu1 c 1 3") // Slurm names a job's GPUs only if they are devices.
 		m.writeFile("root", "/etc/slurm/slurm.conf", strings.Replace(slurmConf, "SlurmctldHost=n1", "SlurmctldHost=s1", 1)+preemptingSlurm)
 		m.writeFile("root", "/etc/slurm/gres.conf", "Name=gpu File=/run/gpu[0-1]")
 		m.writeFile("root", "/etc/slurm/cgroup.conf", "CgroupPlugin=cgroup/v1") // Slurm's own detection fails without cgroups.
@@ -105,23 +106,22 @@ ln -s /proc/$agent/task/$agent/ns/* /run/agent-ns
 ln -sfn 'pid:[4026531836]' /run/agent-ns/pid
 mount --bind /run/agent-ns /proc/$agent/ns`
 
-// followManual takes paths, scripts and settings from the page on lending.
-func (s installedSlurm) followManual() {
-	page, err := os.ReadFile("../../docs/fleet/lending.md")
-	check(s.t, err)
-	quote := func(pattern string) string {
-		match := regexp.MustCompile("(?s)" + pattern).FindSubmatch(page)
-		if match == nil {
-			s.t.Fatalf("got a manual without %q, want that step", pattern)
-		}
-		return string(match[1])
-	}
+// addProlog installs the Prolog as a page of the manual says.
+func (s installedSlurm) addProlog(page string) {
+	quote := func(pattern string) string { return quoteOf(s.t, page, pattern) }
 	prolog := quote("Save this as `(.*?)`")
 	for _, m := range append([]*host{s.server}, s.nodes...) {
 		m.writeFile("root", prolog, quote("```sh\n(#!.*?)\n```"))
 		m.types("chmod "+quote(`with mode (\d+)`)+" "+prolog, "echo "+quote("Add `(Prolog=.*?)`")+" >>/etc/slurm/slurm.conf")
 	}
 	s.server.types(quote("and run `(scontrol .*?)`"))
+}
+
+// followManual takes paths, scripts and settings from the page on lending.
+func (s installedSlurm) followManual() {
+	const page = "fleet/lending.md"
+	quote := func(pattern string) string { return quoteOf(s.t, page, pattern) }
+	s.addProlog(page)
 
 	local := strings.NewReplacer("gpus: 8", "gpus: 2", "linger: 2m", "linger: 2s", "to: kubernetes", "to: slurm")
 	s.server.writeFile("root", "guest.yaml", local.Replace(quote("(kind: Service.*?)```")))

@@ -1,4 +1,4 @@
-# Mining pays a little, and a job of the default tenant pays more.
+# Mining pays a little.
 {kind: Site, name: main, zone: UTC, power: {cap: 120kW}, tariff: flat}
 ---
 {kind: Tariff, name: flat, currency: USD, bands: [{price: 0.02 USD/kWh}]}
@@ -24,5 +24,3 @@ model: RTX 3080
 modes: [{algorithm: kawpow, hashrate: 46.4MH/s, power: 279W}]
 training: {speed: 1.0, power: 300W}
 idle: 22W
----
-{kind: Tenant, name: default, transferPrice: 0.20 USD/GPU-h, limits: {minBid: 0 USD/GPU-h}}
