@@ -26,6 +26,19 @@ func TestFirstJob(t *testing.T) {
 	mapAccount := quoteOf(t, slurmPage, `(sluice policy set Tenant.*?)\n`)
 	c.server.types("install -d -o member /srv/project", strings.ReplaceAll(mapAccount, "alice", "member"))
 	c.onLaptop("cd /srv/project\n" + firstBatchJob + `grep "rank 1 of 2" "hello-$id.out"`)
+
+	c.queueWithoutBids()
+}
+
+// queueWithoutBids fills the cluster at a low priority. The next job hears why it waits, and whom it preempts once its priority rises.
+func (c *installedCluster) queueWithoutBids() {
+	const run = "cd experiment; sluice run --detach --priority low --gpus 8 --grace 1s "
+	filler := c.laptop.shell("member", run+"-- sh -c 'echo started; exec sleep 900'")
+	c.laptop.await("member", "sluice job logs "+filler, "started")
+	next := c.laptop.shell("member", run+"-- true")
+	c.laptop.await("member", "sluice job wait --for 2s "+next+" 2>&1", "Job "+next+" waits")
+	c.onLaptop("sluice job update --priority normal "+next, "It stops job "+filler+".")
+	c.onLaptop("sluice job wait " + next)
 }
 
 func (c *installedCluster) followFirstJob() {

@@ -20,3 +20,4 @@ currency: USD
 ---
 kind: Tenant
 name: default
+billing: internal
