@@ -49,6 +49,19 @@ func canAccess(reach shim.Reach, path string) bool {
 	return err == nil
 }
 
+// canEnter reports whether an account can change to a directory. Another person's home can be found, but not entered.
+func canEnter(reach shim.Reach, dir string) bool {
+	f, err := reach.Open(dir, unix.O_PATH)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	if slices.Contains(reach.Doors, filepath.Clean(dir)) { // The agent may hand a door to the account later.
+		return true
+	}
+	return reach.As(func() error { return unix.Fstatat(int(f.Fd()), ".", new(unix.Stat_t), 0) }) == nil
+}
+
 // stageMounts makes the runtime take the host paths from below dir, where the guard will have mounted them. It
 // also finds the paths inside them that the runtime would create as root.
 func stageMounts(dir string, c oci.Container, asked []workload.Mount, config *oci.Spec) ([]shim.Staged, error) {

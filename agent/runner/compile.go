@@ -56,7 +56,7 @@ func (r *Runner) compile(spec Spec) (shim.Spec, error) {
 	}
 	// As under Slurm, a script runs all the same where it cannot get to its directory, and its
 	// keeper says so.
-	if spec.isScript() && spec.Dir != "" && !canAccess(file.Reach, spec.Dir) {
+	if spec.isScript() && spec.Dir != "" && !canEnter(file.Reach, spec.Dir) {
 		file.Dir = "/tmp"
 	}
 	if profiles[spec.Profile].confined || slices.ContainsFunc(r.config.Hide, func(dir string) bool { return shim.Below(home, dir) }) {

@@ -164,9 +164,9 @@ func (u *pageUser) guidesJobWaits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	block := regexp.MustCompile("(?s)```sh\n(cat > wide.yaml.*?)```").FindSubmatch(guide)
+	block := regexp.MustCompile("(?s)```sh\n(cat > nap.yaml.*?)```").FindSubmatch(guide)
 	if block == nil {
-		t.Fatal("start/first-job.md has no job wide")
+		t.Fatal("start/first-job.md has no job nap")
 	}
 	cmd := exec.Command("bash", "-euo", "pipefail", "-c", string(block[1])+`echo "$first $second"`)
 	cmd.Dir, cmd.Env = t.TempDir(), append(u.d.environ(u.d.env...), "PATH="+filepath.Dir(u.d.exe)+":"+os.Getenv("PATH"))
@@ -178,6 +178,12 @@ func (u *pageUser) guidesJobWaits(t *testing.T) {
 	ids = ids[len(ids)-2:]
 	defer u.d.must("", "job", "cancel", "--yes", ids[0], ids[1])
 	u.visit("/jobs/" + ids[1])
+	u.reads("[aria-label=Verdict]", "It waits for job "+ids[0])
+
+	const lowBid = `{kind: Job, name: wide, gang: {gpus: 4, perNode: 4}, run: {command: [sleep, "600"]}, value: {bid: 0.001 USD/GPU-h}}`
+	cheap := strings.TrimSpace(u.d.must(lowBid, "job", "submit", "-"))
+	defer u.d.must("", "job", "cancel", "--yes", cheap)
+	u.visit("/jobs/" + cheap)
 	u.reads("[aria-label=Verdict]", "Why it waits", "would start at a bid of", "Ways to start")
 }
 

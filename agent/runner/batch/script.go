@@ -36,7 +36,7 @@ func (k *keeper) script() (int, error) {
 		return 1, err
 	}
 	if want := k.env[slurm.VarWorkdir]; want != "" && !sameDir(want, dir) {
-		k.say("%s is no directory of this node: going to %s instead", want, dir)
+		k.say("%s is no directory of this node, or is closed to the job's account: going to %s instead", want, dir)
 	}
 	out, errOut, closeAll := k.outputs(dir)
 	defer closeAll()
