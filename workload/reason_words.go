@@ -121,7 +121,7 @@ var words = map[Code]wording{
 	}},
 
 	CodeJob: {lead: []string{
-		"The job is your own work, which goes before mining. Power costs {energy} for each GPU.{unpriced=1}{pays=*}{devices=*}",
+		"The job is your own work, which goes before mining and parking.{unpriced=1}{energy=*}{pays=*}{devices=*}",
 		"Job {job} is your own work, which goes before mining and parking.{unpriced=1}{gain=*}",
 		"The job pays {pays} for its GPU, whose power costs {energy}.{devices=1}",
 		"The job pays {pays} for each of {devices|GPU}. Power costs {energy} each.",
@@ -173,6 +173,7 @@ var words = map[Code]wording{
 	CodeReserved: {
 		lead: []string{
 			"Job {for job} has reserved {gang|GPU} from {from} until {until}.",
+			"The next free GPUs are reserved for job {for job}, which comes first and needs {gang}.{free of it=0}",
 			"The free GPUs are reserved for job {for job}, which comes first and has {free of it} of its {gang}.",
 			"The free GPUs are reserved for a job that comes first.",
 		},
@@ -188,7 +189,7 @@ var words = map[Code]wording{
 		},
 		more: []string{
 			"It is {among its kind|nth} of {alike} jobs of its kind.",
-			"It needs no bid, and queues by priority, fair share and time limit.{unpriced=1}",
+			"It needs no bid, and queues by priority, its tenant's fair share and its time limit.{unpriced=1}",
 			"Priority and urgency make its bid count {bid counts}.",
 			"It has waited {waited}.",
 			"It can wait {laxity} more and still meet its deadline.",

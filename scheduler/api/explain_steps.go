@@ -129,7 +129,7 @@ func startSteps(v *state.View, j state.Job, x explain.JobExplanation) (steps []n
 		steps = append(steps, queueSteps(v, j)...)
 	}
 	for _, e := range x.Evicts {
-		steps = append(steps, nextstep.ShowJob.On(e.String()).Saying("wait until job %s ends, since that bid would preempt it", e))
+		steps = append(steps, nextstep.ShowJob.On(e.String()).Saying("wait until %s ends, since that bid would preempt it", describeVictim(v.Jobs.At(e))))
 	}
 	if n := int(x.FewerGPUs); n > 0 {
 		steps = append(steps, nextstep.Resize(j.ID, n).Saying("ask for at most %d GPUs, which fit under the cap", n))

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -54,6 +55,21 @@ func (o *operator) warnOfStops(ctx context.Context, v *state.View, spec workload
 	}
 	_, text := describeStops(rights(ctx, v), v, victims)
 	return []string{wire.StopsWarning + text}
+}
+
+// warnOfReplicaStops is warnOfStops for the replicas that a new service, or a higher minimum, starts at once.
+func (o *operator) warnOfReplicaStops(ctx context.Context, v *state.View, spec workload.ServiceSpec) []string {
+	svc := v.Services[spec.ID()]
+	svc.Spec = spec.Default()
+	added := svc.Spec.Replicas.Min - len(svc.Replicas)
+	if added <= 0 || spec.Lend != nil { // The leader chooses the nodes of loans.
+		return nil
+	}
+	with := *v
+	with.Services = map[workload.ServiceID]state.Service{}
+	maps.Copy(with.Services, v.Services)
+	with.Services[spec.ID()] = svc
+	return o.warnOfStops(ctx, &with, spec.ReplicaSpec(svc.Revision), added, nil)
 }
 
 // stoppedFor lists the jobs that have given way to a job between two views.

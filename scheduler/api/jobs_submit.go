@@ -58,9 +58,16 @@ func submitter(ctx context.Context, v *state.View, req *sluicev1.SubmitJobReques
 
 // warnings tell what a job that is accepted will do against its owner's likely wish.
 func warnings(v *state.View, spec workload.Spec) (all []string) {
-	if tenant := spec.Default().Tenant; tenant != (workload.Spec{}).Default().Tenant && v.Policy.Tenant(tenant) == nil {
+	tenant := spec.Default().Tenant
+	if tenant != (workload.Spec{}).Default().Tenant && v.Policy.Tenant(tenant) == nil {
 		all = append(all, fmt.Sprintf("tenant: the policy has no Tenant %q, so the job has no quota or price and the books gain that name; "+
 			"sluice policy get tenant lists the tenants", tenant))
+	}
+	if t := v.Policy.Tenant(tenant); t != nil && t.Guarantee == 0 && spec.Value.Bid == 0 && v.Rules().RunsUnpriced {
+		if cure, needsBid := v.Rules().WhyBidNeeded(tenant); needsBid {
+			why := workload.Why(workload.CodePrice, workload.FigBidsPerGPU.Of(0), workload.FigNoPrice.Of(1), cure)
+			all = append(all, "value.bid: the job will wait. "+why.Sentence(""))
+		}
 	}
 	if dir := spec.Checkpoint.Dir; path.IsAbs(dir) && v.Nodes.Len() > 1 && !planner.SharedAnywhere(v.Policy, dir) {
 		all = append(all, fmt.Sprintf("checkpoint.dir: %s is in no Site's sharedPaths, so the job waits for the nodes where it has run, or copies from them; "+

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -63,6 +64,9 @@ func customerQuote(q whatif.Quote, spec workload.Spec, currency string) *sluicev
 
 // customerRefusal replaces the error of a quote, which may name caps, targets and the jobs of others.
 func customerRefusal(err error) error {
+	if errors.Is(err, whatif.ErrNoEnergyPrice) {
+		return err
+	}
 	switch kind := workload.KindOf(err); kind {
 	case workload.Conflict, workload.Unavailable:
 		return workload.Errorf(kind, "no quote is available: the site cannot guarantee these GPUs for that time").Hint("ask for fewer GPUs or another time, or ask an operator")

@@ -79,7 +79,7 @@ func (o *operator) applyService(ctx context.Context, v *state.View, spec workloa
 	old := v.Services[spec.ID()]
 	keepsFailure, failed := keepsFailedUpdate(v, old, scales || old.ChangesOnlyNumbers(spec))
 	m := &sluicev1.ApplyServiceResponse{Outcome: serviceOutcome(old, spec, req.GetDocument(), keepsFailure),
-		Warnings: slices.Concat(warnings(v, job), admitted.Warnings, whole, failed)}
+		Warnings: slices.Concat(warnings(v, job), admitted.Warnings, whole, failed, o.warnOfReplicaStops(ctx, v, spec))}
 	if req.GetDryRun() {
 		m.Service = &sluicev1.Service{Name: job.Name, Tenant: string(job.Default().Tenant)}
 		return m, nil

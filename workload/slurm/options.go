@@ -68,7 +68,7 @@ var kinds = []kind{
 	{name: "open-mode", takes: value, env: "SBATCH_OPEN_MODE"},
 	{name: "output", short: 'o', takes: value, env: "SBATCH_OUTPUT"},
 	{name: "oversubscribe", short: 's', takes: nothing, hint: "is ignored: a GPU runs one job at a time"},
-	{name: "partition", short: 'p', takes: value, env: "SBATCH_PARTITION", hint: "is ignored: Sluice has one queue, ordered by what jobs are worth"},
+	{name: "partition", short: 'p', takes: value, env: "SBATCH_PARTITION", hint: "is ignored: Sluice has one queue"},
 	{name: "qos", short: 'q', takes: value, env: "SBATCH_QOS"},
 	{name: "requeue", takes: maybe, env: "SBATCH_REQUEUE"},
 	{name: "reservation", takes: value, env: "SBATCH_RESERVATION", hint: "is ignored: a job document reserves GPUs with reserve and notBefore"},

@@ -87,7 +87,7 @@ var updates = map[string]func(u *Update, value string, now time.Time) error{
 	},
 	"partition": func(u *Update, v string, _ time.Time) error {
 		u.Env["SLURM_JOB_PARTITION"] = v
-		u.Notes = append(u.Notes, "Partition is noted and has no effect: there is one queue, ordered by what jobs are worth")
+		u.Notes = append(u.Notes, "Partition is noted and has no effect: there is one queue")
 		return nil
 	},
 	"comment": func(u *Update, v string, _ time.Time) error { u.Env["SLURM_JOB_COMMENT"] = v; return nil },

@@ -46,7 +46,11 @@ func addUsageLines(a *command.App, l *output.Lines, j *sluicev1.Job) {
 		l.Add("used", "%s", strings.Join(text, "; "))
 	}
 	if s := j.GetSpent(); s.GetDeviceMs() > 0 {
-		text := fmt.Sprintf("%s GPU-h for %s %s by its bid; %s kWh of energy cost %s %s", workload.Decimal(s.GetDeviceMs()*10/36, 2), workload.Decimal(s.GetBidMicro(), 4), s.GetCurrency(),
+		charge := fmt.Sprintf("for %s %s by its bid", workload.Decimal(s.GetBidMicro(), 4), s.GetCurrency())
+		if j.GetOwnWork() && s.GetBidMicro() == 0 {
+			charge = "of own work"
+		}
+		text := fmt.Sprintf("%s GPU-h %s; %s kWh of energy cost %s %s", workload.Decimal(s.GetDeviceMs()*10/36, 2), charge,
 			workload.Decimal(s.GetWh()*1000, 3), workload.Decimal(s.GetEnergyMicro(), 4), s.GetCurrency())
 		if s.GetUnpricedWh() > 0 {
 			text += fmt.Sprintf(", without %s kWh whose price is not known", workload.Decimal(s.GetUnpricedWh()*1000, 3))

@@ -232,7 +232,8 @@ func (s *inventory) suits(spec *workload.Spec, c class) bool {
 
 // trains reports whether a job may run on a class: its devices suit, and nothing keeps them from training.
 func (s *inventory) trains(spec *workload.Spec, c class) bool {
-	return c.trainable() && !c.blind && (!c.key.slow || widest(spec.Gang) == 1) && s.suits(spec, c)
+	lacksPrice := c.blind && !s.Policy.Unpriced(config.PayerOf(spec))
+	return c.trainable() && !lacksPrice && (!c.key.slow || widest(spec.Gang) == 1) && s.suits(spec, c)
 }
 
 // idleWatts is what the devices of a site that are decided on draw at rest.

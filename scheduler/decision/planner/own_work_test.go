@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -263,4 +264,32 @@ func TestOwnWorkBesideBidsComesToRest(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestAPriorityTakesNoGuaranteeFromOwnWork(t *testing.T) {
+	w := worldOfG1(t, 4, "{kind: Tenant, name: default, guarantee: 4 GPU}")
+	id := w.submit("runs", 4, "0")
+	w.run()
+	w.submit("urgent", 1, "0", high)
+	w.rest()
+	expect.Equal(t, "stops", w.causes(id), nil)
+}
+
+func TestOwnWorkNeedsNoPriceOfPower(t *testing.T) {
+	w := newWorld(t, "{kind: Feed, name: spot, sources: [{file: /none.csv}], currency: USD, unit: USD/kWh}",
+		"{kind: Tariff, name: flat, currency: USD, feed: spot}", "{kind: Site, name: south, zone: UTC, tariff: flat, power: {cap: 1MW}}")
+	w.drop(config.KindSite, "north")
+	w.node("n2", "south", "g1", 2)
+	paid, own := w.submit("paid", 1, "2"), w.submit("own", 1, "0")
+	w.rest()
+	w.wantJob(paid, workload.Queued, workload.CodeNoPrice)
+	w.wantPhase(workload.Active, own)
+}
+
+func TestAJobNamesTheMissingProfileOfASimulatedGPU(t *testing.T) {
+	w := newWorld(t)
+	w.node("n1", "north", "g9", 1)
+	id := w.submit("train", 1, "0")
+	w.run()
+	w.wantJob(id, workload.Queued, workload.CodeNoProfile)
 }

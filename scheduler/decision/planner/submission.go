@@ -42,7 +42,7 @@ func newJob(v *state.View, spec workload.Spec, now workload.Instant, waived []st
 func MayPreempt(v *state.View, spec workload.Spec, now, wall workload.Instant, waived ...string) bool {
 	b, job := claimsBase(v, now, wall), newJob(v, spec, now, waived)
 	own, tenant := b.claimOf(&job), b.Policy.Tenant(job.Spec.Tenant)
-	first := own.level != plain || tenant != nil && tenant.Guarantee > 0
+	first := own.level != plain || needed(&job) || tenant != nil && tenant.Guarantee > 0
 	for _, j := range v.Jobs.Refs() { // Any match will do.
 		if j.Phase == workload.Active && (first || b.claimOf(j).base() < own.base()) {
 			return true

@@ -207,7 +207,7 @@ func (q jobQuery) priceJobs(ctx context.Context, terms Terms, start, end workloa
 	o := Offer{Cost: s.costOf(with, without), Terms: terms, Start: start, End: end, Usage: with.trace.Usage(q.v.NextJob, s.period()),
 		MinesLess: with.miningMillis() < without.miningMillis()}
 	if !o.Known {
-		return Offer{}, workload.Errorf(workload.Unavailable, "the energy price is unknown for some hours of the job").Hint("sluice feed check")
+		return Offer{}, ErrNoEnergyPrice
 	}
 	// Energy that the job uses from a quota is lacking after the simulated period, so its value is added here.
 	o.Amount += o.Usage.Pay + workload.Money(workload.MulDiv(o.WattHours, q.gpuKind.QuotaPrice, 1000, workload.Up))
@@ -339,3 +339,7 @@ func (w *Service) Rents(ctx context.Context, v *state.View, hours int64) ([]Rent
 	}
 	return rents, nil
 }
+
+// ErrNoEnergyPrice refuses a quote whose cost is unknown. It names nothing that a tenant may not see.
+var ErrNoEnergyPrice = workload.Errorf(workload.Unavailable, "the energy price is unknown for some hours of the job").
+	Hint("a quote needs a tariff with current prices, so have an admin run sluice doctor; sluice job submit --dry-run needs none")

@@ -45,7 +45,7 @@ func TestRacksStayApart(t *testing.T) {
 
 func TestAnUpgradedClusterKeepsItsKeys(t *testing.T) {
 	f := hall(t, 100, 6)
-	f.View.Schema = state.SchemaVersion - 1
+	f.View.Schema = state.Version14
 	expect.Equal(t, "key", List(withSuspects(f))[0].Key, "does-not-obey/n1/no-answer")
 }
 

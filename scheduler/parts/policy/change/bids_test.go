@@ -1,0 +1,29 @@
+package change
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+)
+
+func TestANewTenantLearnsWhetherItsJobsNeedBids(t *testing.T) {
+	s := state.New()
+	s.Apply(1, state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion, New: true}})
+	for keys, want := range map[string]string{
+		"fairShare: 2":               "need a bid; if it is your own team, set billing: internal",
+		"billing: internal":          "need no bid: they pay nothing",
+		"transferPrice: 2 USD/GPU-h": "need no bid: they pay its price",
+		"billing: customer":          "need a bid",
+	} {
+		docs, err := config.Parse("tenant.yaml", []byte("{kind: Tenant, name: lab, "+keys+"}"))
+		expect.NoError(t, err)
+		c := Change{After: config.NewSet(docs...)}
+		c.noteBids(s.View())
+		if len(c.Notes) != 1 || !strings.HasPrefix(c.Notes[0], "Tenant/lab: its jobs "+want) {
+			t.Errorf("%s: got %q, want one note that its jobs %s", keys, c.Notes, want)
+		}
+	}
+}
