@@ -17,7 +17,7 @@ func (w *world) checkTurns(p *state.Plan) {
 			continue
 		}
 		passed := slices.ContainsFunc(w.state.JobIDs(), func(id workload.JobID) bool {
-			return id > j.ID && w.state.Jobs.Ref(id).Started != 0
+			return id > j.ID && len(w.state.Jobs.Ref(id).Attempts) > 0
 		})
 		if age := w.wall().Sub(j.Submitted); !passed || age < 24*time.Hour || served[j.Spec.Tenant] {
 			w.fail(ruleTurns, "job %d gets a turn after %s; passed: %t; beside another of its tenant: %t", j.ID, age, passed, served[j.Spec.Tenant])
