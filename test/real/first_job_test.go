@@ -43,7 +43,7 @@ func (c *installedCluster) queueWithoutBids() {
 
 func (c *installedCluster) followFirstJob() {
 	c.followPage("start/first-job.md", "valid; nothing was submitted", "node 0 of 1, attempt 1, sees 0\n", "SUCCEEDED",
-		" of processor time", " GPU-h for ", "[DEPENDENCY]", "held", "active, and held once this attempt ends", "cancelled",
+		" of processor time", " GPU-h of own work", "[DEPENDENCY]", "held", "active, and held once this attempt ends", "cancelled",
 		"attempt 1 has 1 GPU and these files: train.sh\n", "copied 8 bytes to model.pt")
 }
 
