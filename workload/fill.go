@@ -10,6 +10,9 @@ type Fill struct {
 // CheckFill is the entry among a filled node's drivers that says how it reads its owner.
 const CheckFill = "fill"
 
+// CheckVacated is an entry among a filled node's drivers while its owner has closed it, and has no work on its GPUs.
+const CheckVacated = "vacated"
+
 // Filled reports whether another scheduler owns the device, so that Sluice may only mine on it.
 func (d Device) Filled() bool { return d.Fill.Owner != "" }
 

@@ -75,6 +75,26 @@ func TestUses(t *testing.T) {
 	}
 }
 
+func TestANodeIsVacatedByItsLastKnownAllocation(t *testing.T) {
+	chat, broken := []Work{{"pod chat", []string{"GPU-a"}}}, errors.New("broken")
+	v := View{GPUs: inOrder}
+	for i, step := range []struct {
+		report Allocation
+		want   bool
+	}{
+		{Allocation{Closed: "a cordon", Err: broken}, false},
+		{Allocation{Closed: "a cordon", Work: chat}, false},
+		{Allocation{Closed: "a cordon", Err: broken}, false},
+		{Allocation{Closed: "a cordon"}, true},
+		{Allocation{Closed: "a cordon", Err: broken}, true},
+		{Allocation{Err: broken}, false},
+		{Allocation{}, false},
+	} {
+		v = v.With(step.report)
+		expect.Equal(t, fmt.Sprint("vacated after report ", i), v.Vacancy().Driver == workload.CheckVacated, step.want)
+	}
+}
+
 func TestCapsCountTheRecentPeak(t *testing.T) {
 	draws, gpu, use := Draws{}, workload.Device{UUID: "GPU-a", PowerLimit: 350}, Use{Work: "job 1", MayWork: true}
 	for _, c := range []struct {

@@ -22,6 +22,8 @@ type View struct {
 	Owner      workload.Guest
 	GPUs       []GPU
 	Allocation Allocation
+	// vacated says that the node is closed, and had no work when its allocation was last known.
+	vacated bool
 }
 
 // Use says why a GPU must not mine. The zero value is a free GPU.
@@ -39,6 +41,7 @@ func (v View) With(a Allocation) View {
 	if a.Err != nil {
 		a.Work, a.Gres, a.Capacity = v.Allocation.Work, v.Allocation.Gres, max(a.Capacity, v.Allocation.Capacity)
 	}
+	v.vacated = a.Closed != "" && len(a.Work) == 0 && (a.Err == nil || v.vacated)
 	v.Allocation = a
 	return v
 }
@@ -121,6 +124,14 @@ func (v View) Status(now time.Time) workload.DriverStatus {
 		s.Text, s.Next = s.Text+", but "+err.Error(), workload.NextOf(err)
 	}
 	return s
+}
+
+// Vacancy returns the check that lets the node fall silent without an alarm, or the zero value.
+func (v View) Vacancy() workload.DriverStatus {
+	if !v.vacated {
+		return workload.DriverStatus{}
+	}
+	return workload.DriverStatus{Driver: workload.CheckVacated, State: workload.DriverOK, Text: "it is drained, and may reboot or go without an alarm"}
 }
 
 func (v View) fault(now time.Time) error {

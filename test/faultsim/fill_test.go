@@ -76,6 +76,51 @@ func (s scenario) drawOutage(n *node, part span) {
 	}
 }
 
+// The cap has room for six miners beside the idle n2, but for fewer if its GPUs count at their limits.
+func TestADrainedNodeMayGoAndReturn(t *testing.T) {
+	for seed := range uint64(valueIf(testing.Short(), 2, 8)) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			s, _ := newFilled(t, seed, 2000)
+			n := s.nodes[1]
+			n.machines[0].allocated = valueIf(seed%2 == 0, 200.0, 0)
+			s.playFor(time.Minute)
+			n.owner.cordoned, n.machines[0].allocated = true, 0
+			for !s.state.Vacated(s.state.Nodes.Ref(n.id)) && s.now < 5*time.Minute {
+				s.playFor(50 * time.Millisecond)
+			}
+			s.playFor(valueIf(seed%2 == 0, s.between(time.Second, time.Minute), 0)) // The others die before their miners are parked.
+			away := valueIf(seed%4 < 2, 10*time.Minute, 65*time.Minute)
+			n.switchOff(away)
+			s.playFor(away - time.Second)
+			expect.Equal(t, "miners while n2 is away", s.miners(), 6)
+			s.playFor(3 * time.Minute)
+			expect.Equal(t, "the state of n2 after its return", s.state.Nodes.At(n.id).State(), "ready")
+			expect.Equal(t, "its GPUs", len(s.state.Nodes.At(n.id).Devices), 4)
+			s.check()
+		})
+	}
+}
+
+// A node is not vacated while work has one of its GPUs, or once it takes work again.
+func TestOnlyAnEmptyCordonedNodeMayGo(t *testing.T) {
+	for name, prepare := range map[string]func(*node){
+		"work is left": func(n *node) { n.machines[0].allocated = 200 },
+		"uncordoned":   func(n *node) { n.owner.cordoned = false },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, _ := newFilled(t, 1, 2000)
+			n := s.nodes[1]
+			n.owner.cordoned = true
+			s.playFor(time.Minute)
+			prepare(n)
+			s.playFor(time.Minute)
+			n.kill()
+			s.playFor(3 * time.Minute) // The judges ask for an incident, and for the cap.
+			expect.Equal(t, "departed", s.state.Departed(s.state.Nodes.Ref(n.id)), false)
+		})
+	}
+}
+
 // The judge of caps sees each case.
 func TestMinersMakeRoomForWorkThatNoLeaderSees(t *testing.T) {
 	for name, hide := range map[string]func(scenario){

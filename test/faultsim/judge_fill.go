@@ -3,8 +3,10 @@ package faultsim
 import (
 	"math"
 	"slices"
+	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/decision/power"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -18,6 +20,7 @@ func (w *world) checkOwners() {
 	if w.leader != nil {
 		w.checkOwnersShare()
 		w.checkOwnersIncidents()
+		w.checkDeparted()
 	}
 }
 
@@ -68,6 +71,34 @@ func (w *world) checkOwnersIncidents() {
 	for _, l := range w.limits {
 		if l.caps() && w.drawUnder(l) > w.allowed(l)*(1+sensorError) && !has(incident.OverCap) {
 			w.doubt(ruleAlarm, l.name, 2*alarmTimeout, "is broken, and got no incident")
+		}
+	}
+}
+
+// checkDeparted judges the nodes that their owner has drained and switched off.
+func (w *world) checkDeparted() {
+	for _, n := range w.nodes {
+		if n.owner == nil || n.owner.left == 0 {
+			continue
+		}
+		id, away := string(n.id), w.now-n.owner.left
+		for _, i := range w.leader.operator.Incidents(asAdmin) {
+			if i.Node == n.id {
+				w.fail(ruleFalseAlarm, "%s has left after a drain: got the incident %s, want none", id, i.Key)
+			}
+		}
+		if listed, want := w.state.Nodes.Has(n.id), away < time.Hour; listed != want {
+			w.doubt(ruleFills, id, valueIf(want, 0, alarmTimeout), "has been away for %s: got listed %t, want %t", away, listed, want)
+		}
+		for _, m := range n.machines {
+			d := w.state.Devices.Ref(m.device.ID)
+			if d == nil {
+				continue
+			}
+			rating := w.state.Rate(w.state.Policy, d)
+			if got, want := power.Of(d, rating, power.Ordered, w.state.At).Total(), rating.Rest()+rating.NodeIdle(); got != want {
+				w.doubt(ruleFills, string(d.ID), alarmTimeout, "has left after a drain: caps count %d W, want its idle %d W", got, want)
+			}
 		}
 	}
 }

@@ -110,7 +110,7 @@ func (w *world) firstLoads(s *service) (count int) {
 func (m *machine) loss() (fault string, timeout time.Duration) {
 	d := m.record()
 	switch {
-	case d.ID == "" || m.n.drained():
+	case d.ID == "" || m.n.drained() || (m.n.owner != nil && m.n.owner.left > 0):
 	case !m.n.inTouch():
 		return "is out of touch", alarmTimeout
 	case m.device.Health != workload.Healthy:

@@ -302,7 +302,7 @@ func (n *node) connect(instance int) {
 	n.identify(s.View(), &reg)
 	reg.Devices = s.View().LoggableDevices(reg.Devices)
 	if n.owner != nil {
-		reg.Drivers = []workload.DriverStatus{{Driver: workload.CheckFill, State: workload.DriverOK}}
+		reg.Drivers = n.owner.checks()
 	}
 	if n.guest != nil {
 		reg.Drivers = []workload.DriverStatus{{Driver: string(workload.GuestSlurm), State: workload.DriverOK, Devices: len(n.machines)}}

@@ -7,12 +7,15 @@ import (
 
 	"github.com/sluice-project/sluice/agent/fill"
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // owner is the scheduler that has a filled node. It has no hook, so only the agent's readings move miners.
 type owner struct {
 	cordoned, unreadable bool
+	// left is when the owner switched the drained node off, or 0 while it is on.
+	left time.Duration
 	// The agent's process has these.
 	view  fill.View
 	draws fill.Draws
@@ -58,7 +61,11 @@ func (n *node) allocation(now time.Time) fill.Allocation {
 // readOwner takes the place of reportRenters on a filled node.
 func (n *node) readOwner() {
 	o, now := n.owner, n.w.wall().Time()
+	before := o.view.Vacancy()
 	o.view = o.view.With(n.allocation(now))
+	if o.view.Vacancy() != before {
+		n.reportChecks()
+	}
 	uses, others := o.view.Uses(now), map[workload.DeviceID]reconcile.OtherUse{}
 	for _, m := range n.machines {
 		if use := uses[m.device.UUID]; use.Why != "" {
@@ -74,4 +81,37 @@ func (n *node) readOwner() {
 			n.describe(d)
 		}
 	}
+}
+
+// checks returns the entries that a filled node has among its drivers.
+func (o *owner) checks() []workload.DriverStatus {
+	list := []workload.DriverStatus{{Driver: workload.CheckFill, State: workload.DriverOK}}
+	if vacancy := o.view.Vacancy(); vacancy.Driver != "" {
+		list = append(list, vacancy)
+	}
+	return list
+}
+
+func (n *node) reportChecks() {
+	l, changed := n.link, &state.DevicesChanged{Node: n.id, Drivers: n.owner.checks()}
+	if l == nil {
+		return
+	}
+	l.toServer(func(s *server) {
+		if s.heardFrom(l) {
+			l.reads.take(func() {
+				n.w.propose(s, state.Command{Actor: "node/" + string(n.id), Devices: changed}, func(state.Result, error) { l.reads.release() })
+			})
+		}
+	})
+}
+
+// switchOff is the owner's last step of a drain. The machine comes back uncordoned.
+func (n *node) switchOff(lasts time.Duration) {
+	n.owner.left = n.w.now
+	n.crash()
+	n.w.after(lasts, func() {
+		n.owner.left, n.owner.cordoned = 0, false
+		n.powerUp()
+	})
 }

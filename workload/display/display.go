@@ -50,7 +50,8 @@ func FirstFew(list []string) string {
 // Driver describes the state of a node's driver and what to do about it.
 func Driver(driver, state string, devices int64, text, next string) string {
 	s := fmt.Sprintf("%s %s, %d devices", driver, state, devices)
-	if driver == workload.CheckSite || driver == workload.CheckDisk || driver == workload.CheckCDI || driver == workload.CheckFill {
+	switch driver {
+	case workload.CheckSite, workload.CheckDisk, workload.CheckCDI, workload.CheckFill, workload.CheckVacated:
 		s = driver + " " + state
 	}
 	if text != "" {

@@ -11,8 +11,32 @@ import (
 // node has the fields of a Node that the agent reads.
 type node struct {
 	Metadata metadata
-	Spec     struct{ Unschedulable bool }
-	Status   struct{ Capacity resources }
+	Spec     struct {
+		Unschedulable bool
+		Taints        []struct{ Key string }
+	}
+	Status struct{ Capacity resources }
+	// deleted says that the API server has dropped the node. The other fields are its last ones.
+	deleted bool
+}
+
+// removalTaints are those with which the Cluster Autoscaler and Karpenter drain a node. They need not cordon it.
+var removalTaints = []string{"ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption"}
+
+// whyClosed says why the node gets no new pods, or returns "".
+func (n node) whyClosed() string {
+	for _, taint := range n.Spec.Taints {
+		if slices.Contains(removalTaints, taint.Key) {
+			return "an autoscaler is removing the node"
+		}
+	}
+	switch {
+	case n.deleted:
+		return "Kubernetes has deleted the node"
+	case n.Spec.Unschedulable:
+		return "the node is cordoned"
+	}
+	return ""
 }
 
 func (n node) key() string { return n.Metadata.Name }

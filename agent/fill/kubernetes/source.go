@@ -92,9 +92,9 @@ func (s *Source) allocation(began time.Time, listed listings, kubeletErr error) 
 	a.Fault, a.Warning = s.hook.verdict(s.config)
 	if label := s.node.pausedLabel(); label != "" {
 		a.Closed, a.ReleaseDriver = "the GPU Operator has paused "+label, true
-	} else if s.node.Spec.Unschedulable {
+	} else if why := s.node.whyClosed(); why != "" {
 		// The draw of pods stays measured until the last has left.
-		a.Closed, a.ReleaseDriver = "the node is cordoned", len(a.Work) == 0
+		a.Closed, a.ReleaseDriver = why, len(a.Work) == 0
 	}
 	return a, pending
 }
@@ -110,13 +110,16 @@ func (s *Source) setPods(pods map[string]pod, err error) {
 
 func (s *Source) setNode(nodes map[string]node, err error) {
 	own, found := nodes[s.config.Node]
-	if err == nil && !found {
-		err = workload.Errorf(workload.NotFound, "Kubernetes has no node %s", s.config.Node).Hint("give its name there with --fill-node")
-	}
 	s.update(func() {
 		s.nodeErr = err
-		if err == nil {
+		switch {
+		case err != nil:
+		case found:
 			s.node = own
+		case s.node.key() != "":
+			s.node.deleted = true
+		default:
+			s.nodeErr = workload.Errorf(workload.NotFound, "Kubernetes has no node %s", s.config.Node).Hint("give its name there with --fill-node")
 		}
 	})
 }

@@ -140,6 +140,12 @@ func TestTheSourceFollowsItsNode(t *testing.T) {
 	await(`cordoned" release=false`)
 	pods <- modified(podJSON("Succeeded", oneGPU))
 	await(`[] closed="the node is cordoned" release=true`)
+	nodes <- modified(`{"metadata": {"name": "n1"}, "spec": {"taints": [{"key": "karpenter.sh/disrupted"}]}}`)
+	await(`[] closed="an autoscaler is removing the node" release=true`)
+	nodes <- modified(`{"metadata": {"name": "n1"}, "spec": {"taints": [{"key": "nvidia.com/gpu"}]}}`)
+	await(`[] closed="" release=false`)
+	nodes <- `{"type": "DELETED", "object": {"metadata": {"name": "n1"}}}` + "\n"
+	await(`[] closed="Kubernetes has deleted the node" release=true err=<nil>`)
 
 	check(t, os.WriteFile(dir+"/token", []byte("old"), 0o600))
 	nodes <- `{"type": "ERROR", "object": {"status": "Failure"}}`

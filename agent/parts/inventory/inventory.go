@@ -25,7 +25,7 @@ type Needs struct {
 		Statuses() []workload.DriverStatus
 	}
 	Occupancy interface {
-		GuestStatus() (workload.DriverStatus, bool)
+		GuestStatuses() []workload.DriverStatus
 		HasForeign(workload.DeviceID) bool
 		WithCleanup(workload.Device) workload.Device
 		WithOwner(workload.Device) workload.Device
@@ -89,11 +89,7 @@ func (inv *Reporter) List() []workload.Device {
 
 // statuses lists the statuses of the drivers and of the node's checks.
 func (inv *Reporter) statuses() []workload.DriverStatus {
-	list := slices.Clone(inv.drivers)
-	if status, has := inv.Occupancy.GuestStatus(); has {
-		list = append(list, status)
-	}
-	return append(list, inv.Maintenance.Statuses()...)
+	return slices.Concat(inv.drivers, inv.Occupancy.GuestStatuses(), inv.Maintenance.Statuses())
 }
 
 // Report sends what has changed since the leader was last told. New

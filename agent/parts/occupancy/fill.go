@@ -28,8 +28,9 @@ type filling struct {
 	read  time.Duration // The last known allocation was read then, by the boot clock.
 	saved fill.Layout
 
-	status workload.DriverStatus
-	sound  time.Duration // The status last had no fault then.
+	status  workload.DriverStatus
+	vacancy workload.DriverStatus
+	sound   time.Duration // The status last had no fault then.
 }
 
 func (oc *Tracker) ownersView() fill.View {
@@ -104,8 +105,8 @@ func (oc *Tracker) updateFilling(claims []claim.Claim) bool {
 	if status != f.status {
 		oc.Log.Info("filling", "state", string(status.State), "text", status.Text)
 	}
-	changed := status != f.status || !maps.Equal(uses, f.uses)
-	f.uses, f.status = uses, status
+	changed := status != f.status || v.Vacancy() != f.vacancy || !maps.Equal(uses, f.uses)
+	f.uses, f.status, f.vacancy = uses, status, v.Vacancy()
 	return changed
 }
 

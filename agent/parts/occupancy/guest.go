@@ -287,10 +287,15 @@ func (oc *Tracker) Loan() (reconcile.RunID, workload.ReplicaStatus, bool) {
 	return id, oc.lending.status.Replica, lent
 }
 
-// GuestStatus describes the guest or the owner as a driver, if the node has one.
-func (oc *Tracker) GuestStatus() (workload.DriverStatus, bool) {
-	if oc.Owner != "" {
-		return oc.filling.status, true
+// GuestStatuses describes the guest or the owner as drivers, if the node has one.
+func (oc *Tracker) GuestStatuses() []workload.DriverStatus {
+	switch f := &oc.filling; {
+	case f.vacancy.Driver != "":
+		return []workload.DriverStatus{f.status, f.vacancy}
+	case oc.Owner != "":
+		return []workload.DriverStatus{f.status}
+	case oc.lending.lender != nil:
+		return []workload.DriverStatus{oc.lending.driver}
 	}
-	return oc.lending.driver, oc.lending.lender != nil
+	return nil
 }

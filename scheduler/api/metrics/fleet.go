@@ -17,7 +17,7 @@ import (
 
 // Only the leader exports these fleet metrics, so that a sum over all servers counts nothing twice.
 var (
-	nodesDesc         = newDesc("nodes", "Nodes by whether they answer.", "state")
+	nodesDesc         = newDesc("nodes", "Nodes by whether they answer. A vacated node fell silent after its owner had drained it.", "state")
 	queuedJobsDesc    = newDesc("tenant_queued_jobs", "Jobs of a tenant that wait for devices.", "tenant")
 	oldestQueuedDesc  = newDesc("tenant_queue_oldest_seconds", "For how long the longest waiting job of a tenant has waited, by the market clock.", "tenant")
 	drawnPowerDesc    = newDesc("power_drawn_watts", "Draw at the meter of a site, a hall or a rack.", "site", "hall", "rack")
@@ -33,7 +33,7 @@ var (
 
 // Every label value gets a series, as an alert on a missing series never fires.
 var (
-	nodeStates  = []string{"heard", "silent", "fenced"}
+	nodeStates  = []string{"heard", "silent", "fenced", "vacated"}
 	orderLabels = []string{string(config.OverridePark), string(config.OverrideMine), string(config.OverrideTrain), "power", "freeze"}
 )
 
@@ -43,17 +43,19 @@ type gaugeFunc func(d *prometheus.Desc, v float64, labels ...string)
 func (m *Metrics) collectNodes(gauge gaugeFunc, v *state.View) {
 	count := map[string]int{}
 	for _, n := range v.Nodes.All() {
-		count[nodeState(n)]++
+		count[nodeState(v, n)]++
 	}
 	for _, s := range nodeStates {
 		gauge(nodesDesc, float64(count[s]), s)
 	}
 }
 
-func nodeState(n state.Node) string {
+func nodeState(v *state.View, n state.Node) string {
 	switch {
 	case n.Fenced != "" && n.Fenced == n.Boot:
 		return "fenced"
+	case v.Departed(&n):
+		return "vacated"
 	case n.Silent:
 		return "silent"
 	}

@@ -173,5 +173,8 @@ func Conclude(v *state.View, silence nodeplan.Silence) []Conclusion {
 	for _, lost := range nodeplan.Expired(v, silence) {
 		out = append(out, Conclusion{Command: state.Command{Actor: "scheduler", Lost: &lost}})
 	}
+	for _, id := range v.DepartedLongAgo() {
+		out = append(out, Conclusion{Command: state.Command{Actor: "scheduler", Remove: &state.NodeRemoved{Node: id}}})
+	}
 	return out
 }

@@ -29,7 +29,7 @@ func (o outlookView) ownersReserve(z zone) (rise, kept int64) {
 	}
 	rater := o.view.Rater(o.view.Policy)
 	for _, d := range o.view.Devices.Refs() { // The order does not matter for sums.
-		if !d.Filled() || !z.holds(d) {
+		if !d.Filled() || !z.holds(d) || o.view.Departed(o.view.Nodes.Ref(d.Node)) {
 			continue
 		}
 		rating := rater.Rate(d)

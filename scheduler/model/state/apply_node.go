@@ -168,6 +168,9 @@ func (s *State) applySilent(c NodesSilent) Result {
 		}
 		node.Silent = true
 		s.putNode(node)
+		if s.Vacated(&node) {
+			s.parkDeparted(node)
+		}
 		for _, dev := range node.Devices {
 			d := s.Devices.At(dev)
 			if d.Use.Kind != workload.Offline {

@@ -155,4 +155,5 @@ const (
 	FeatureResumedStore   Feature = Version16 // A restored or rescued cluster keeps its prefix, and the versions that its former log knew.
 	FeatureMonthReview    Feature = Version16 // The state records what a month's review and its statements must explain.
 	FeatureUnpluggedASICs Feature = Version16 // A person can forget an ASIC that no longer answers.
+	FeatureVacatedNodes   Feature = Version16 // A filled node that was last seen cordoned and empty may fall silent.
 )

@@ -72,10 +72,11 @@ func (r Rating) mayWorkUnseen() bool {
 	if !d.Filled() {
 		return false
 	}
+	unseen := d.Defies == workload.Defiance{Cause: workload.OthersWork}
 	if d.Use.Kind == workload.Unknown {
-		return !r.state.Nodes.At(d.Node).fencedNow()
+		unseen = !r.state.Nodes.At(d.Node).fencedNow()
 	}
-	return d.Defies == workload.Defiance{Cause: workload.OthersWork}
+	return unseen && !r.state.Vacated(new(r.state.Nodes.At(d.Node)))
 }
 
 // allocatedActivity returns the activity of a span in which the owner had a GPU.

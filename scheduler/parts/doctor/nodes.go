@@ -1,6 +1,8 @@
 package doctor
 
 import (
+	"slices"
+
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/workload"
@@ -10,6 +12,7 @@ import (
 func (c Checkup) checkNodes(nodes []*sluicev1.Node) {
 	var silent, fenced, degraded []string
 	reportDrivers := c.Advise // Weak isolation alone is a matter of setup.
+	nodes = slices.DeleteFunc(slices.Clone(nodes), vacated)
 	for _, n := range nodes {
 		switch n.GetState() {
 		case "unknown":
@@ -38,6 +41,11 @@ func (c Checkup) checkNodes(nodes []*sluicev1.Node) {
 	if len(silent)+len(fenced)+len(degraded) == 0 {
 		c.OK("nodes", "all %d answer, and their drivers work", len(nodes))
 	}
+}
+
+// vacated reports whether a node's owner has drained it, so that it may be silent or lack its driver.
+func vacated(n *sluicev1.Node) bool {
+	return slices.ContainsFunc(n.GetDrivers(), func(d *sluicev1.NodeDriver) bool { return d.GetDriver() == workload.CheckVacated })
 }
 
 // OldAgents names the nodes whose agent is of another version than a server.

@@ -70,11 +70,19 @@ func (l *list) expected(i Incident) bool {
 		return false
 	}
 	n := l.View.Nodes.At(i.Node)
+	if l.View.Vacated(&n) && lacksNodeOrDriver(i) {
+		return true
+	}
 	if !n.Drained() {
 		return false
 	}
 	step := l.View.StepOf(n)
 	return overdue[step] > 0 || (step == workload.StepDrained && i.Kind == NotHeard && !n.Drain.Serviced())
+}
+
+// lacksNodeOrDriver reports an incident that any reboot causes. A fault of a GPU itself is not among them.
+func lacksNodeOrDriver(i Incident) bool {
+	return i.Kind == NotHeard || i.Kind == Driver || i.Key == key(Failing, string(i.Node), workload.FaultDriver)
 }
 
 func (l *list) maintenance(n state.Node, i Incident) {
