@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/store/books"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -37,7 +39,10 @@ func (o *operator) ListStatements(ctx context.Context, req *sluicev1.ListStateme
 	tenants := billedTenants(v, caller, month, tenant)
 	o.core.Book(func(b *ledger.Book) { m.Statements = statementsOf(v, b, month, tenants) })
 	if kept := o.core.Books(); kept != nil && tenant == "" && !caller.Confined() {
-		if m.UnknownMs, err = kept.UnknownMillis(ctx, wholeMonth(month)); err != nil {
+		m.UnknownMs, err = kept.UnknownMillis(ctx, wholeMonth(month))
+		if errors.Is(err, books.ErrRebuilding) { // The statements themselves come from the state.
+			warnCaller(ctx, "unobserved hours are not counted: "+err.Error())
+		} else if err != nil {
 			return nil, err
 		}
 	}
