@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -69,14 +70,14 @@ func (id DeviceID) Slot() int {
 
 // Less orders devices by node name, then by slot as a number, so that n/10
 // follows n/9.
-func (id DeviceID) Less(other DeviceID) bool {
+func (id DeviceID) Less(other DeviceID) bool { return id.Compare(other) < 0 }
+
+// Compare orders devices by node, and then by slot.
+func (id DeviceID) Compare(other DeviceID) int {
 	if a, b := id.Node(), other.Node(); a != b {
-		return a < b
+		return cmp.Compare(a, b)
 	}
-	if a, b := id.Slot(), other.Slot(); a != b {
-		return a < b
-	}
-	return id < other
+	return cmp.Or(cmp.Compare(id.Slot(), other.Slot()), cmp.Compare(id, other))
 }
 
 // Coin returns the coin of an option.

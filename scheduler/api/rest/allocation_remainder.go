@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"time"
@@ -30,10 +31,12 @@ func (h *Handler) otherCharges(ctx context.Context, q *allocationQuery) (otherCh
 		return err
 	}
 	var err error
-	if eve := q.from.AddDate(0, 0, -1); q.daily {
+	if q.daily {
 		err = add(1, q.from, q.to.Add(-time.Nanosecond), 0)
-	} else if err = add(1, eve, q.to.AddDate(0, 0, 1), max(q.to.UnixMilli(), 1)); err == nil { // The books have no start within a day.
-		err = add(-1, eve, q.from.AddDate(0, 0, 1), max(q.from.UnixMilli(), 1))
+	} else { // The books have no start within a day, so the window is the difference of two sums.
+		eve := q.from.AddDate(0, 0, -1)
+		addUntil := func(sign int64, at time.Time) error { return add(sign, eve, at.AddDate(0, 0, 1), max(at.UnixMilli(), 1)) }
+		err = cmp.Or(addUntil(1, q.to), addUntil(-1, q.from))
 	}
 	maps.DeleteFunc(micro, func(_ chargeKey, amount int64) bool { return amount == 0 })
 	charges := otherCharges{}

@@ -36,7 +36,8 @@ func (b *Board) countOtherRevenue(g *goal) *otherRevenue {
 		}
 		do := b.View.Activity(d)
 		kind := revenue.KindOf(do.Use.Kind, do.Coin)
-		if level := g.levelOf(kind, subjectOf(&do), b.View.Book.Hourly(&do)); kind == revenue.HostedEnergy {
+		level := g.levelOf(kind, subjectOf(&do), b.View.Book.Hourly(&do))
+		if kind == revenue.HostedEnergy {
 			other.hosted = other.hosted.Plus(level)
 		} else {
 			other.outside = other.outside.Plus(level)

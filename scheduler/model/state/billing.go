@@ -186,7 +186,7 @@ func (s *State) correctTerms(hour workload.Instant, l *ledger.Line) {
 	case revenue.ItemMachine:
 		sale.Price = prices.Machine.OrZero()
 	default:
-		sale = energySale(prices)
+		sale = EnergySale(prices)
 	}
 	if sale.Item == revenue.ItemOwnBid && l.Corrected == nil && l.Sale.Item == revenue.ItemOwnBid {
 		return // The booked amount has the exact bids.

@@ -115,7 +115,7 @@ func newHosts(rules config.Rules) *hosts {
 			continue
 		}
 		name, prices := workload.TenantName(d.Name), rules.PricesOf(d.Tenant, "")
-		h.contracts[name] = &Hosting{name, energySale(prices), prices.StopAbove.OrZero(), rules.Cluster().Payout == nil}
+		h.contracts[name] = &Hosting{name, EnergySale(prices), prices.StopAbove.OrZero(), rules.Cluster().Payout == nil}
 	}
 	for d := range rules.OfKind(config.KindPool) {
 		if scope := d.Pool.Scope; scope != nil && h.contracts[scope.Tenant] != nil {
@@ -125,8 +125,8 @@ func newHosts(rules config.Rules) *hosts {
 	return h
 }
 
-// energySale returns the terms of a hosted kWh. A fee for each machine may be the whole price.
-func energySale(p config.TenantPrices) revenue.Sale {
+// EnergySale returns the terms of a hosted kWh. A fee for each machine may be the whole price.
+func EnergySale(p config.TenantPrices) revenue.Sale {
 	switch {
 	case p.Margin != nil:
 		return revenue.Sale{Item: revenue.ItemMargin, Price: p.Margin.Micro}

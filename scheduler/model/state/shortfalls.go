@@ -80,9 +80,7 @@ func withShortfall(list []Shortfall, next Shortfall) []Shortfall {
 }
 
 func firstMachines(ids []workload.DeviceID) []workload.DeviceID {
-	slices.SortFunc(ids, func(a, b workload.DeviceID) int {
-		return cmp.Or(cmp.Compare(a.Node(), b.Node()), cmp.Compare(a.Slot(), b.Slot()))
-	})
+	slices.SortFunc(ids, workload.DeviceID.Compare)
 	ids = slices.Compact(ids)
 	return slices.Clone(ids[:min(len(ids), namedMachines)])
 }

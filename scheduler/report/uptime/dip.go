@@ -36,7 +36,7 @@ func Events(stops []Stop, dip Span) (events []Event) {
 		return cmp.Or(cmp.Compare(b.costWithin, a.costWithin), cmp.Compare(b.DeviceMillis, a.DeviceMillis))
 	})
 	for n, e := range events {
-		slices.SortFunc(e.Devices, compareDevices)
+		slices.SortFunc(e.Devices, workload.DeviceID.Compare)
 		events[n].Devices = slices.Compact(e.Devices)
 		if e.mixed {
 			events[n].Text = "For example: " + e.Text
@@ -58,8 +58,4 @@ func (e *Event) add(stop Stop, dip Span) {
 	e.Unpriced = e.Unpriced || stop.Unpriced
 	e.DeviceMillis += int64(len(stop.Devices)) * stop.Overlap(dip)
 	e.costWithin += workload.MulDiv(int64(stop.Amount), stop.Overlap(dip), stop.Millis(), workload.Down)
-}
-
-func compareDevices(a, b workload.DeviceID) int {
-	return cmp.Or(cmp.Compare(a.Node(), b.Node()), cmp.Compare(a.Slot(), b.Slot()))
 }

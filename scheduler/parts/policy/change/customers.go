@@ -6,9 +6,9 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
-	"github.com/sluice-project/sluice/scheduler/model/revenue"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/model/tariff"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
@@ -65,6 +65,7 @@ const dearFactor = 5
 
 // dearEnergyNotes warns of a new price of energy that may have a zero too few.
 func (c *Change) dearEnergyNotes(v *state.View, now workload.Instant) (notes []string) {
+	highestCost := sync.OnceValue(func() int64 { return c.highestCost(v, now) })
 	for _, d := range c.Diff {
 		if d.Key.Kind != config.KindTenant || d.Op == config.Removed {
 			continue
@@ -78,11 +79,7 @@ func (c *Change) dearEnergyNotes(v *state.View, now workload.Instant) (notes []s
 			if cmp.Or(p.Energy, p.Margin) == nil || slices.ContainsFunc(before.Prices, known) {
 				continue
 			}
-			sale := revenue.Sale{Item: revenue.ItemEnergy, Price: p.Energy.OrZero()}
-			if p.Margin != nil {
-				sale = revenue.Sale{Item: revenue.ItemMargin, Price: p.Margin.Micro}
-			}
-			cost, currency := c.highestCost(v, now), c.After.Cluster().Currency
+			sale, cost, currency := state.EnergySale(p), highestCost(), c.After.Cluster().Currency
 			if price := sale.PerKWh(cost); cost > 0 && price > dearFactor*cost {
 				notes = append(notes, fmt.Sprintf("%s: energy at %s is %d times your cost of %s; check the decimal point",
 					d.Key, display.PerKWh(price, currency), price/cost, display.PerKWh(cost, currency)))
@@ -122,9 +119,7 @@ func (c *Change) checkMachinesGone(v *state.View, tenant workload.TenantName) er
 	if len(machines) == 0 || len(v.Policy.Tenant(tenant).Prices) == 0 {
 		return nil
 	}
-	slices.SortFunc(machines, func(a, b workload.DeviceID) int {
-		return cmp.Or(cmp.Compare(a.Node(), b.Node()), cmp.Compare(a.Slot(), b.Slot()))
-	})
+	slices.SortFunc(machines, workload.DeviceID.Compare)
 	ranges := incident.DeviceRanges(machines)
 	ranges = ranges[:min(len(ranges), namedRanges)]
 	return workload.Errorf(workload.Conflict, "tenant %s still has %s, which would mine for your pools", tenant, display.Count(len(machines), "machine")).
