@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -57,6 +58,7 @@ func (o *operator) GetBooks(ctx context.Context, req *sluicev1.GetBooksRequest) 
 	if m.Coarse {
 		m.HistoryReadPercent = kept.FillProgress()
 	}
+	warnIfCoarse(ctx, kept)
 	for _, k := range q.By {
 		m.By = append(m.By, string(k))
 	}
@@ -140,6 +142,14 @@ func (o *operator) books() (*books.Books, error) {
 		return b, nil
 	}
 	return nil, workload.Errorf(workload.Unavailable, "this server keeps no books")
+}
+
+// warnIfCoarse follows a query of the books. A file such as CSV has no place for the warning, so it goes beside the answer.
+func warnIfCoarse(ctx context.Context, kept *books.Books) {
+	if kept.Missing() > 0 {
+		warnCaller(ctx, fmt.Sprintf("the server is still reading the history, and has read %d %%: until it is done, "+
+			"older rows lack hall, model, person and job, and corrections are not listed", kept.FillProgress()))
+	}
 }
 
 // parseConditions reads KEY=VALUE.

@@ -20,6 +20,7 @@ func (o *operator) GetBridge(ctx context.Context, req *sluicev1.GetBridgeRequest
 	if err != nil {
 		return nil, err
 	}
+	defer warnIfCoarse(ctx, kept)
 	where, err := parseConditions(req.GetWhere())
 	if err != nil {
 		return nil, err
@@ -138,6 +139,7 @@ func (o *operator) GetTenantCosts(ctx context.Context, req *sluicev1.GetTenantCo
 	if err != nil {
 		return nil, err
 	}
+	defer warnIfCoarse(ctx, kept)
 	from, to, err := o.dateRange(v, req.GetFrom(), req.GetTo())
 	if err != nil {
 		return nil, err

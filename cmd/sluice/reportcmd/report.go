@@ -263,10 +263,6 @@ func printBooksNotes(a *command.App, m *sluicev1.Books) {
 	if later := m.GetLater(); later.GetNet() != 0 {
 		a.Warn("figures are as closed; later corrections change the net of these months by %s %s: use --known to include them", workload.Decimal(later.GetNet(), 2), cli.Clean(m.GetCurrency()))
 	}
-	if m.GetCoarse() {
-		a.Warn("the server is still reading the history, and has read %d %%: until it is done, older rows lack hall, model, person and job",
-			m.GetHistoryReadPercent())
-	}
 }
 
 // describeUnobservedHours describes the device time for which there are no observations.
