@@ -40,7 +40,7 @@ func upgradeAgedCluster(t *testing.T, release released.Release) {
 	admin := c.cli()
 	admin.program = h.exe // One program prints all reports, so only the servers can differ.
 	want := agedReports(t, admin, c.servers[0], began)
-	if bill := want["report statement acme --month "+monthAfter(began, 6)]; !strings.Contains(bill, "Guaranteed GPUs") {
+	if bill := want["statement acme --month "+monthAfter(began, 6)]; !strings.Contains(bill, "Guaranteed GPUs") {
 		t.Fatalf("a statement of the aged cluster: got %q, want a guarantee", bill)
 	}
 	compare := func(when string, s *server) {
@@ -87,6 +87,7 @@ func ageDemo(t *testing.T, h *home) string {
 			tenant := fmt.Sprintf("{kind: Tenant, name: %s, guarantee: 1 GPU, prices: [{gpu: %d USD/GPU-h, guaranteed: 1 USD/GPU-h}]}", name, 2+n)
 			d.must(tenant, "policy", "apply", "--yes", "-f", "-")
 		}
+		d.must("{kind: Target, name: ai, measure: devices, of: owned, use: training, min: 10%}", "policy", "apply", "--yes", "-f", "-")
 		time.Sleep(3 * time.Second) // These are three hours of the market.
 		if n == seasons-1 {
 			d.must("", "cluster", "snapshot", "save", filepath.Join(dir, "backup"))
@@ -137,18 +138,31 @@ func agedReports(t *testing.T, admin cli, s *server, began time.Time) map[string
 	t.Helper()
 	admin.env = append(slices.Clone(admin.env), "SLUICE_ADDR="+s.grpc)
 	period := fmt.Sprintf(" --from %s --to %s", monthAfter(began, 0), monthAfter(began, 12))
-	poll(t, 3*time.Minute, s.id+" has read the history", func() (bool, string) {
-		a := admin.run("", strings.Fields("report pnl"+period)...)
-		return a.code == 0 && !strings.Contains(a.err, "still reading"), a.err
-	})
-	commands := []string{"report pnl --by day" + period, "report energy --by month" + period, "report coins" + period,
-		"report tenants --by month" + period, "report costs" + period, "report journal" + period}
+	commands := []string{"months", "bridge --from " + monthAfter(began, 7), "workbook --from " + monthAfter(began, 0)}
+	for _, report := range []string{"pnl --by day", "energy --by month", "coins", "tenants --by month", "costs", "corrections", "breakeven"} {
+		commands = append(commands, report+period, report+period+" -o csv")
+	}
+	commands = append(commands, "journal"+period, "targets"+period)
 	for n := range 12 {
-		commands = append(commands, "report statement acme --month "+monthAfter(began, n))
+		commands = append(commands, "statement acme --month "+monthAfter(began, n), "statement --month "+monthAfter(began, n))
 	}
 	reports := map[string]string{}
+	ask := func(command string) {
+		poll(t, 3*time.Minute, s.id+" has all of the report "+command, func() (bool, string) {
+			a := admin.run("", strings.Fields("report "+command)...)
+			reports[command] = a.out
+			return a.code == 0 && a.out != "" && !strings.Contains(a.err, "history"), a.err
+		})
+	}
+	// While this server does not listen, the program would ask another that it has learned of.
+	poll(t, time.Minute, s.id+" answers", func() (bool, string) {
+		_, err := s.GetStatus(brief(t, 10*time.Second), &sluicev1.GetStatusRequest{})
+		return err == nil, fmt.Sprint(err)
+	})
+	ask("calls" + period) // The last release fills this database last, and only its tables warn.
+	ask("pnl" + period)
 	for _, command := range commands {
-		reports[command] = admin.must("", strings.Fields(command)...)
+		ask(command)
 	}
 	return reports
 }
