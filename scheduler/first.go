@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/parts/policy/policyfile"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -94,6 +95,27 @@ func (s *Server) TakeFirst(ctx context.Context, f First) error {
 		return err
 	}
 	return First{}.Save(s.conf.Dir)
+}
+
+// FollowPolicyFile applies the file of --first-policy to a cluster without a policy, and then begins to follow
+// Config.PolicyFile. It returns after the first attempt to apply that. firstPath may be empty, and only its faults are errors.
+func (s *Server) FollowPolicyFile(ctx context.Context, firstPath string) error {
+	var first *policyfile.First
+	if firstPath != "" {
+		text, err := os.ReadFile(firstPath)
+		if err != nil {
+			return err
+		}
+		if err := s.TakeFirst(ctx, First{Admin: policyfile.FirstActor, Policy: string(text)}); err != nil {
+			return err
+		}
+		first = &policyfile.First{Path: firstPath}
+		first.Documents, _ = config.Parse(firstPath, text) // TakeFirst has parsed the same text.
+	}
+	if (first != nil || s.conf.PolicyFile != "") && s.Ready(ctx) == nil {
+		s.file.Begin(ctx, first)
+	}
+	return nil
 }
 
 // recordRigs makes the first policy count as its file's first apply.

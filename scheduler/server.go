@@ -31,6 +31,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/metering"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/parts/policy"
+	"github.com/sluice-project/sluice/scheduler/parts/policy/policyfile"
 	"github.com/sluice-project/sluice/scheduler/parts/prices"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
 	"github.com/sluice-project/sluice/scheduler/parts/rounds"
@@ -77,6 +78,9 @@ type Config struct {
 	// Etcd names an etcd to use. Without endpoints each server embeds a member.
 	Etcd     etcd.Options
 	Volatile bool // the data directory goes when the process does: no fsync of policy
+
+	// PolicyFile is applied whenever its content changes, once FollowPolicyFile was called. It may be empty.
+	PolicyFile string
 
 	Clock  *part.Clock // default: the real clock
 	Replay bool        // recorded feeds are shifted onto the market clock
@@ -151,6 +155,7 @@ type Server struct {
 	grid      *grid.Service
 	metrics   *metrics.Metrics
 	operator  api.Operator
+	file      *policyfile.Service
 	alarms    *alarms.Service
 	admin     *admin.Service
 	listeners *listeners.Service
@@ -238,6 +243,7 @@ func (s *Server) make() error {
 	s.grid.ReportFrom(s.record.Power().Drawn)
 	s.prices.AddFaultSource(s.grid.Faults)
 	s.operator = api.NewOperator(s.core(), conf.Log)
+	s.file = policyfile.New(s.env, s.cluster, s.policy.Policy(), s.operator.ApplyFile, conf.PolicyFile)
 	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Services: s.sessions,
 		Sessions: s.sessions.Connected, Host: s.host, Holdings: s.copier.Holdings, Panics: s.env.Panics})
 	s.alarms = alarms.New(s.env, s.cluster, s.operator.Incidents, shared.notifications)
@@ -251,7 +257,7 @@ func (s *Server) make() error {
 	s.cluster.Attach(cluster.Parts{
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions, Store: s.policy,
 		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings, s.env.Panics, s.data,
-			s.copier},
+			s.copier, s.file},
 		Duties: []part.Loop{s.policy.Lead, s.rounds.Lead, s.sessions.Lead, s.runDuties, s.alarms.Lead, checks, s.settings.After(s.record.Lead), s.grid.Lead,
 			s.env.Panics.Restarting("store", s.settings.After(s.data.Lead))},
 	})
@@ -371,7 +377,8 @@ func (s *Server) Run(ctx context.Context) error {
 	sampling := s.env.Panics.Restarting("trends", part.Pass(sampler.Sample).Repeat)
 	recording := s.env.Panics.Restarting("trends of places", part.Pass(s.recorder.Record).Repeat)
 	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.settings.Run, s.record.Run, s.code.Run, s.policy.Run, s.policy.KeepMember, s.policy.ProbeWrites,
-		s.copier.Run, s.authority.Run, s.alarms.Run, draws, sampling, recording, s.inheritStore, s.env.Panics.Restarting("store's folder", s.data.Run))
+		s.copier.Run, s.authority.Run, s.alarms.Run, draws, sampling, recording, s.inheritStore, s.env.Panics.Restarting("store's folder", s.data.Run),
+		s.env.Panics.Restarting("policy file", s.file.Run))
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}

@@ -45,6 +45,8 @@ type Operator interface {
 	sluicev1.OperatorServer
 	// Incidents lists what is broken, as far as this server can see.
 	Incidents(ctx context.Context) []incident.Incident
+	// ApplyFile is ApplyPolicy for the server's policy file, whose Rigs count as a whole. It also returns the change.
+	ApplyFile(ctx context.Context, req *sluicev1.ApplyPolicyRequest) (*sluicev1.ApplyPolicyResponse, change.Change, error)
 }
 
 // NewOperator returns the service. Its errors are gRPC statuses that carry kind,

@@ -186,9 +186,26 @@ func (o *operator) ApplyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyReq
 		return nil, err
 	}
 	c, remove, err := readEdit(v, req)
-	if err == nil {
-		err = c.CheckCurrency(v, o.core)
+	if err != nil {
+		return nil, err
 	}
+	return o.applyChange(ctx, v, c, remove, req, req.GetPrune())
+}
+
+func (o *operator) ApplyFile(ctx context.Context, req *sluicev1.ApplyPolicyRequest) (*sluicev1.ApplyPolicyResponse, change.Change, error) {
+	v := o.core.View()
+	c, err := change.ParseWhole(v, req.GetFile(), req.GetDocument(), req.GetDelete())
+	if err != nil {
+		return nil, c, err
+	}
+	m, err := o.applyChange(ctx, v, c, req.GetDelete(), req, true)
+	return m, c, err
+}
+
+// applyChange checks a parsed change, and then stores or proposes it. whole says that its Rigs count as a whole.
+func (o *operator) applyChange(ctx context.Context, v *state.View, c change.Change, remove []string, req *sluicev1.ApplyPolicyRequest,
+	whole bool) (*sluicev1.ApplyPolicyResponse, error) {
+	err := c.CheckCurrency(v, o.core)
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +237,7 @@ func (o *operator) ApplyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyReq
 	m := &sluicev1.ApplyPolicyResponse{Changes: changeMessages(c.Diff), Notes: append(c.Notes, c.PriceNotes(v, identity.CallerFrom(ctx), o.core, now)...), Absent: c.Absent()}
 	m.Warnings = plausible.CheckChange(v.Policy, c.After)
 	o.warnOfTenants(ctx, v, c)
-	if v.Keeps(legacy.WholeRigs) && !req.GetPrune() && len(config.RigsIn(req.GetDocument())) > 0 {
+	if v.Keeps(legacy.WholeRigs) && !whole && len(config.RigsIn(req.GetDocument())) > 0 {
 		o.warnOf(ctx, legacy.WholeRigs)
 	}
 	if c.NeedsApproval(v.Policy) {

@@ -2,12 +2,14 @@ package api
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/policy/change"
+	"github.com/sluice-project/sluice/scheduler/parts/policy/policyfile"
 )
 
 // edited is a request that plans or applies documents.
@@ -52,5 +54,6 @@ func (o *operator) authorNotes(ctx context.Context, c change.Change, prunes bool
 			return ""
 		})
 	}
-	return append(notes, c.UndoneNotes(identity.CallerFrom(ctx).Actor(), historyOf)...)
+	actor := identity.CallerFrom(ctx).Actor()
+	return slices.Concat(notes, c.UndoneNotes(actor, historyOf), policyfile.Notes(o.core.View(), c, actor))
 }

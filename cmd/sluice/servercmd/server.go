@@ -31,7 +31,7 @@ func Command(a *command.App) *cobra.Command {
 	var logs command.LogFlags
 	var notices, backups string
 	var election time.Duration
-	var dynamic, backupData bool
+	var dynamic, backupData, waits bool
 	var unattended unattendedFlags
 	cmd := &cobra.Command{
 		Use: "server", Short: "Run a scheduler server", Args: cobra.NoArgs,
@@ -50,6 +50,13 @@ func Command(a *command.App) *cobra.Command {
 				return err
 			}
 			command.SurviveHangup(cmd.Context(), log)
+			if waits {
+				log.Warn("this server does not run, because it waits for a restore", "data", conf.Dir,
+					"next", "restore a backup, and start the server without --wait-for-restore")
+				command.NotifyReady()
+				<-cmd.Context().Done()
+				return nil
+			}
 			if election < minElectionTimeout || election > maxElectionTimeout {
 				return cli.Usagef("--election-timeout must be from %s to %s, not %s", minElectionTimeout, maxElectionTimeout, election)
 			}
@@ -124,6 +131,8 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&conf.Login.URL, "public-url", "", "address of the dashboard as browsers reach it, behind a proxy with TLS")
 	f.StringVar(&conf.Postgres, "postgres", "", "PostgreSQL database that gets a copy of the books, such as postgres://sluice@db.example/finance; the password comes from SLUICE_POSTGRES_PASSWORD")
 	f.DurationVar(&election, "election-timeout", raftlog.ShippedElection, "how long the servers wait for a silent leader before an election; use the same value on all servers")
+	f.StringVar(&conf.PolicyFile, "policy-file", "", "file with policy documents to apply whenever its content changes")
+	f.BoolVar(&waits, "wait-for-restore", false, "leave the data directory alone and wait, so that a backup can be restored inside this server's container")
 	unattended.add(f)
 	logs.Add(f)
 	return cmd

@@ -3,7 +3,6 @@ package servercmd
 import (
 	"context"
 	"net"
-	"os"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -18,25 +17,19 @@ const secretTokenLife = 5 * time.Minute
 
 // unattendedFlags set up a cluster where nobody runs `cluster init` and `node join`, as under Helm.
 type unattendedFlags struct {
-	policyFile string
-	secret     nodesecret.File
+	firstPolicy string
+	secret      nodesecret.File
 }
 
 func (u *unattendedFlags) add(f *pflag.FlagSet) {
-	f.StringVar(&u.policyFile, "first-policy", "", "file with policy documents to apply if the cluster has none")
+	f.StringVar(&u.firstPolicy, "first-policy", "", "file with policy documents to apply if the cluster has none")
 	f.StringVar((*string)(&u.secret), "node-secret-file", "", "file with a secret for which any node gets a join token, on port 7072")
 }
 
-// run applies the first policy, and then admits nodes until the context ends.
+// run applies the policy files, and then admits nodes until the context ends.
 func (u unattendedFlags) run(ctx context.Context, s *scheduler.Server, conf scheduler.Config) error {
-	if u.policyFile != "" {
-		policy, err := os.ReadFile(u.policyFile)
-		if err == nil {
-			err = s.TakeFirst(ctx, scheduler.First{Admin: "bootstrap", Policy: string(policy)})
-		}
-		if err != nil {
-			return workload.Errorf(workload.Invalid, "--first-policy %s: %w", u.policyFile, err).Hint("correct the file, and start the server again")
-		}
+	if err := s.FollowPolicyFile(ctx, u.firstPolicy); err != nil {
+		return workload.Errorf(workload.Invalid, "--first-policy %s: %w", u.firstPolicy, err).Hint("correct the file, and start the server again")
 	}
 	if u.secret == "" {
 		return nil

@@ -76,6 +76,7 @@ const (
 	NotifyFailing  Kind = "notify-failing"
 	ServiceDown    Kind = "service-down"  // A service has fewer ready replicas than its minimum.
 	UpdateFailed   Kind = "update-failed" // A service has gone back to its last good revision.
+	PolicyFile     Kind = "policy-file"   // A server's policy file is not in force.
 	CheckFailing   Kind = "check-failing" // A check of doctor finds a fault that has no kind of its own.
 )
 
@@ -85,7 +86,7 @@ var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnhear
 	LoginRefused, RefusesOrders, Quarantined, Failing,
 	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, FailsJobs, Maintenance, TargetMissed, FeedLate, FeedUnreadable, ServerLost, BackupFailing,
 	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CheckFailing, CostUnusual, BudgetLow, ServiceDown, UpdateFailed, NodeCloned, NoDiskRoom,
-	DataStore, DiskPressure, NoHostingPrice, UnknownAccount, TenantOutbid}
+	DataStore, DiskPressure, NoHostingPrice, UnknownAccount, TenantOutbid, PolicyFile}
 
 // Unpriced is the cost that nobody can tell.
 const Unpriced workload.Rate = -1

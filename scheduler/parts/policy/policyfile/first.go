@@ -1,0 +1,63 @@
+package policyfile
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+)
+
+// FirstActor is the author of the documents that --first-policy has written.
+const FirstActor = "bootstrap"
+
+// First is the file of --first-policy, as the server read it at its start.
+type First struct {
+	Path      string
+	Documents []config.Document
+
+	compared bool
+	revision int64 // The policy had this revision at the last comparison.
+	fault    *fault
+}
+
+// checkFirst reports a change of the first policy's file. It goes by the authors in etcd, as released servers
+// have kept no record of that file.
+func (s *Service) checkFirst(ctx context.Context, v *state.View) *fault {
+	f := s.first
+	if f == nil {
+		return nil
+	}
+	if f.compared && (f.fault == nil || f.revision == v.Revision) { // A later change of the policy can only end the fault.
+		return f.fault
+	}
+	stored, err := s.store.Load(ctx)
+	if err != nil { // That outage has its own incident.
+		return f.fault
+	}
+	f.compared, f.revision, f.fault = true, v.Revision, nil
+	if keys := ignoredChanges(f.Documents, stored); len(keys) > 0 {
+		f.fault = &fault{"The change of " + strings.Join(keys, ", ") + " in " + f.Path + " is ignored, because --first-policy counts only while the cluster has no policy",
+			"name the file with --policy-file instead, or move it from the Helm value firstPolicy to the value policy"}
+	}
+	return f.fault
+}
+
+// ignoredChanges lists the documents in which the file differs from the policy, where no person can have caused that.
+func ignoredChanges(file []config.Document, stored config.Snapshot) (keys []string) {
+	if len(file) == 0 {
+		return nil
+	}
+	original := map[config.Key]bool{}
+	for _, w := range stored.Words {
+		original[w.Key] = w.Actor == FirstActor
+	}
+	untouched := len(original) > 0 && !slices.ContainsFunc(stored.Words, func(w config.Word) bool { return w.Actor != FirstActor })
+	for _, d := range config.Diff(stored.Set(), config.NewSet(file...)) {
+		if d.Key.Kind != config.KindOverride && (original[d.Key] || d.Op == config.Added && untouched) { // Overrides end by themselves.
+			keys = append(keys, d.Key.String())
+		}
+	}
+	return keys
+}
