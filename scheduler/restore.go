@@ -131,7 +131,7 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 // checkDirectory accepts keys, data sets and code in any case, as people bring them from other disks.
 func (o Restore) checkDirectory() error {
 	if raftlog.InUse(cluster.Dir(o.Dir)) {
-		return workload.Errorf(workload.Conflict, "a server is still running on %s", o.Dir).Hint("stop it first: systemctl stop sluice-server")
+		return errServerRuns(o.Dir)
 	}
 	if o.InPlace {
 		return nil
@@ -142,6 +142,11 @@ func (o Restore) checkDirectory() error {
 	}
 	return workload.Errorf(workload.Conflict, "%s contains %s: a backup can only be restored into an empty directory", o.Dir, names[0]).
 		Hint("--in-place replaces a stopped server's log, and keeps its data sets, code and trends; or choose another directory")
+}
+
+func errServerRuns(dir string) error {
+	return workload.Errorf(workload.Conflict, "a server is still running on %s", dir).
+		Hint("stop it first: systemctl stop sluice-server; in a container, start it with --wait-for-restore")
 }
 
 // lastKept tells the audit where the old cluster's log ends.

@@ -43,6 +43,7 @@ func snapshotSaveCommand(a *command.App) *cobra.Command {
 			"earlier books and changes. --history=false makes a smaller file without it.\n\n" +
 			"The file lists the data sets, but does not hold their files. Automatic backups\n" +
 			"do: docs/admin/backup-and-recovery.md#backups.\n\n" +
+			"If FILE is -, the backup goes to standard output, and its summary to standard error.\n\n" +
 			"If no server leads, the file contains the state of the answering server.\n" +
 			"--data-dir reads the directory of a stopped server instead.",
 		Args: command.Arguments("FILE"),
@@ -52,6 +53,9 @@ func snapshotSaveCommand(a *command.App) *cobra.Command {
 				in, _ := installedServer(setup.Machine{}, disk.Dir)
 				disk.CADir = cmp.Or(disk.CADir, in.CADir)
 				write = func(to *os.File) error { _, err := disk.Save(to); return err }
+			}
+			if args[0] == standardStream {
+				return saveToStandardOutput(cmd.Context(), a, write)
 			}
 			if err := writeSnapshotFile(args[0], write); err != nil {
 				return err
@@ -107,9 +111,10 @@ func snapshotInspectCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "inspect FILE",
 		Short: "Check a backup and show its contents; needs no server",
-		Long:  "Check a backup and show its contents. No server needs to run.\n\nIf FILE is a folder or bucket, the command reads its newest backup.\n" + placeHelp,
-		Args:  command.Arguments("FILE"),
-		RunE:  func(cmd *cobra.Command, args []string) error { return inspectSnapshot(cmd.Context(), a, args[0]) },
+		Long: "Check a backup and show its contents. No server needs to run.\n\nIf FILE is -, the command reads standard input.\n" +
+			"If FILE is a folder or bucket, the command reads its newest backup.\n" + placeHelp,
+		Args: command.Arguments("FILE"),
+		RunE: func(cmd *cobra.Command, args []string) error { return inspectSnapshot(cmd.Context(), a, args[0]) },
 	}
 }
 

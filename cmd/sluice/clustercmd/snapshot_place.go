@@ -103,6 +103,9 @@ type openedBackup struct {
 // withBackup opens a backup, and passes it on. For a place, it opens the newest
 // backup of the cluster with the id, or of the only cluster if the id is empty.
 func withBackup(ctx context.Context, a *command.App, address, clusterID string, use func(openedBackup) error) error {
+	if address == standardStream {
+		return withStandardInput(a, use)
+	}
 	if isPlace(address) {
 		names, err := listBackups(ctx, a, address)
 		if err != nil {

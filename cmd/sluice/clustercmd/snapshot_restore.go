@@ -40,6 +40,7 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 		Long: "Restore a backup as a lone server. No server needs to run. The next start begins\n" +
 			"a new cluster of one, and other servers then join with empty directories. The\n" +
 			"old servers must never run again.\n\n" +
+			"If FILE is -, the command reads standard input.\n\n" +
 			"If FILE is a folder or bucket, the command restores this cluster's newest backup\n" +
 			"there.\n" + placeHelp + "\n\n" +
 			"The data sets come from the folder that automatic backups keep beside their files.\n" +
@@ -125,7 +126,7 @@ func (o restoreRequest) intoDirectory(cmd *cobra.Command, a *command.App, addres
 	}
 	if o.InPlace && id == "" {
 		return workload.Errorf(workload.NotFound, "%s is no server's data directory, or has lost its certificate authority", o.Dir).
-			Hint("check --data-dir and --ca-dir, or put your copy of the ca directory there")
+			Hint("check --data-dir and --ca-dir, or put your copy of the ca directory there, as sluice cluster keys restore does")
 	}
 	return withBackup(cmd.Context(), a, address, id, func(f openedBackup) error {
 		r, err := o.restore(cmd.Context(), a, f)

@@ -141,7 +141,10 @@ type File struct {
 
 // Open reads a backup. Errors: NotFound, and Invalid for a file that is none, is
 // cut short or was altered; nothing of such a file is used.
-func Open(name string) (*File, error) {
+func Open(name string) (*File, error) { return OpenAs(name, name) }
+
+// OpenAs is Open for a temporary copy, which errors call by another name.
+func OpenAs(name, shown string) (*File, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		if errors.Is(err, os.ErrNotExist) {
@@ -156,7 +159,7 @@ func Open(name string) (*File, error) {
 	}
 	out, err := read(f, info.Size())
 	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "%s is not a complete backup: %w", name, err).
+		return nil, workload.Errorf(workload.Invalid, "%s is not a complete backup: %w", shown, err).
 			Hint("use another copy of the file, or an older backup")
 	}
 	out.name = name
