@@ -100,7 +100,7 @@ function GainTile({ status: s, history, whole, digits }: { status: Status; histo
       <div className="l">Gain over the baseline {whole ? null : <span className="mut">all sites</span>}</div>
       <div className={rate !== null && rate > 0 ? 'v gain' : 'v'}>{rate === null ? '–' : <>{signed(rate, digits)}<span className="u">{s.currency}/h</span></>}</div>
       {gain ? <div className="s"><b>{signed(gain.gain_micro, digitsOfBooks(gain.gain_micro))} {s.currency}</b> in {lengthOf(gain.compared_ms)}{gainPercent(gain)}</div> : null}
-      <div className="s mut">{rate === null ? 'The gain appears after the first decision of a fully upgraded cluster.' : baseline}</div>
+      <div className="s mut">{rate === null ? 'The gain appears once GPUs are measured, in a fully upgraded cluster.' : baseline}</div>
     </div>
   );
 }
