@@ -109,8 +109,7 @@ func (s *Server) FollowPolicyFile(ctx context.Context, firstPath string) error {
 		if err := s.TakeFirst(ctx, First{Admin: policyfile.FirstActor, Policy: string(text)}); err != nil {
 			return err
 		}
-		first = &policyfile.First{Path: firstPath}
-		first.Documents, _ = config.Parse(firstPath, text) // TakeFirst has parsed the same text.
+		first = &policyfile.First{Path: firstPath, Text: string(text)}
 	}
 	if (first != nil || s.conf.PolicyFile != "") && s.Ready(ctx) == nil {
 		s.file.Begin(ctx, first)

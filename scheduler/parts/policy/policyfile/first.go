@@ -14,8 +14,7 @@ const FirstActor = "bootstrap"
 
 // First is the file of --first-policy, as the server read it at its start.
 type First struct {
-	Path      string
-	Documents []config.Document
+	Path, Text string
 
 	compared bool
 	revision int64 // The policy had this revision at the last comparison.
@@ -37,7 +36,7 @@ func (s *Service) checkFirst(ctx context.Context, v *state.View) *fault {
 		return f.fault
 	}
 	f.compared, f.revision, f.fault = true, v.Revision, nil
-	if keys := ignoredChanges(f.Documents, stored); len(keys) > 0 {
+	if keys := ignoredChanges(f.Text, stored); len(keys) > 0 {
 		f.fault = &fault{"The change of " + strings.Join(keys, ", ") + " in " + f.Path + " is ignored, because --first-policy counts only while the cluster has no policy",
 			"name the file with --policy-file instead, or move it from the Helm value firstPolicy to the value policy"}
 	}
@@ -45,17 +44,22 @@ func (s *Service) checkFirst(ctx context.Context, v *state.View) *fault {
 }
 
 // ignoredChanges lists the documents in which the file differs from the policy, where no person can have caused that.
-func ignoredChanges(file []config.Document, stored config.Snapshot) (keys []string) {
-	if len(file) == 0 {
+func ignoredChanges(text string, stored config.Snapshot) (keys []string) {
+	file, err := config.Parse("", []byte(text))
+	if err != nil || len(file) == 0 {
 		return nil
 	}
+	hasRig := len(config.RigsIn(text)) > 0
 	original := map[config.Key]bool{}
 	for _, w := range stored.Words {
 		original[w.Key] = w.Actor == FirstActor
 	}
 	untouched := len(original) > 0 && !slices.ContainsFunc(stored.Words, func(w config.Word) bool { return w.Actor != FirstActor })
 	for _, d := range config.Diff(stored.Set(), config.NewSet(file...)) {
-		if d.Key.Kind != config.KindOverride && (original[d.Key] || d.Op == config.Added && untouched) { // Overrides end by themselves.
+		switch {
+		case d.Key.Kind == config.KindOverride: // An Override ends by itself.
+		case d.Key.Kind == config.KindMiner && hasRig: // A Rig takes its miners from the catalogue, which changes with the release.
+		case original[d.Key], d.Op == config.Added && untouched:
 			keys = append(keys, d.Key.String())
 		}
 	}

@@ -73,6 +73,9 @@ func (s *Service) noteApproval(ctx context.Context) error {
 	if r.Proposed == nil || !r.Proposed.inForce(v.Policy) {
 		return nil
 	}
+	if p, waits := v.Proposal(r.Proposed.ID); waits && p.Approved == "" { // People have made the same change, so take withdraws it.
+		return nil
+	}
 	r.Applied, r.Proposed = r.Proposed.content, nil
 	return s.save(ctx, &r)
 }
@@ -121,7 +124,13 @@ func (s *Service) take(ctx context.Context, v *state.View, text string) (*fault,
 const maxFaultsShown = 5
 
 func (s *Service) describeRefusal(err error) *fault {
-	faults := strings.Split(err.Error(), "\n")
+	var faults []string
+	for _, f := range workload.FaultsOf(err) { // The error's own text quotes lines of the file, which may hold a pool's password.
+		faults = append(faults, describeFault(f))
+	}
+	if len(faults) == 0 {
+		faults = strings.Split(err.Error(), "\n")
+	}
 	if more := len(faults) - maxFaultsShown; more > 0 {
 		faults = append(faults[:maxFaultsShown], fmt.Sprintf("and %d more", more))
 	}
@@ -130,6 +139,17 @@ func (s *Service) describeRefusal(err error) *fault {
 		next = hint + "; the server tries the file again by itself"
 	}
 	return &fault{"The policy file " + s.path + " is refused, so the policy stays as it is: " + strings.Join(faults, "; "), next}
+}
+
+func describeFault(f workload.Fault) string {
+	text := f.Text
+	if f.Path != "" {
+		text = f.Path + ": " + text
+	}
+	if f.Line > 0 {
+		text = fmt.Sprintf("line %d, column %d: %s", f.Line, f.Column, text)
+	}
+	return text
 }
 
 // withdraw ends the proposals of earlier content, so that nobody approves what the file no longer says.
@@ -221,8 +241,11 @@ func editedSinceFile(past []config.Version, written string) bool {
 			return true
 		}
 	}
-	return false // After a restore, etcd has no history.
+	return len(past) > 0 && !slices.Contains(refillActors, past[len(past)-1].Actor)
 }
+
+// refillActors write the policy into a new etcd, which has lost the earlier authors.
+var refillActors = []string{"restore", "scheduler"}
 
 // asFile makes the file the caller. Whoever can write it controls the server's flags too, so it has an admin's rights.
 func (s *Service) asFile(ctx context.Context) context.Context {
