@@ -112,7 +112,10 @@ func (s *Server) FollowPolicyFile(ctx context.Context, firstPath string) error {
 		first = &policyfile.First{Path: firstPath, Text: string(text)}
 	}
 	if (first != nil || s.conf.PolicyFile != "") && s.Ready(ctx) == nil {
-		s.file.Begin(ctx, first)
+		select {
+		case <-s.file.Begin(first):
+		case <-ctx.Done():
+		}
 	}
 	return nil
 }

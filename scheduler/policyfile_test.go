@@ -326,6 +326,30 @@ func TestAnOutdatedPolicyFileOfANewLeaderIsNotApplied(t *testing.T) {
 	expect.Equal(t, "the faults of equal files", w.fault("s1")+w.fault("s2"), "")
 }
 
+// Nodes join after the first attempt, and a lone server's first pass may come before its term as the leader.
+func TestNodesWaitForThePolicyFile(t *testing.T) {
+	t.Parallel()
+	w := newFileWorld(t)
+	file := versions{"Tenant/a": 1}
+	expect.NoError(t, os.WriteFile(w.path("s1"), []byte(file.text()), 0o600))
+	w.leader = ""
+	w.restart()
+	done := w.services["s1"].Begin(nil)
+	tried := func() bool {
+		select {
+		case <-done:
+			return true
+		default:
+			return false
+		}
+	}
+	expect.Equal(t, "tried before the term", tried(), false)
+	w.leader = "s1"
+	w.settle()
+	expect.Equal(t, "tried in the term", tried(), true)
+	w.wantPolicy("the first attempt is over", file)
+}
+
 func TestAPolicyFileThatIsBeingWrittenRemovesNothing(t *testing.T) {
 	t.Parallel()
 	w := newFileWorld(t)
@@ -378,9 +402,7 @@ func TestAnIgnoredChangeOfTheFirstPolicyIsReported(t *testing.T) {
 	check := func(first versions, want string) {
 		t.Helper()
 		s := policyfile.New(w.s.env, w.s.cluster, w.s.PolicySource(), nil, "")
-		ended, end := context.WithCancel(t.Context())
-		end()
-		s.Begin(ended, &policyfile.First{Path: "first.yaml", Text: first.text()})
+		s.Begin(&policyfile.First{Path: "first.yaml", Text: first.text()})
 		s.Pass(t.Context())
 		got, _, _ := strings.Cut(strings.TrimPrefix(faultOf(s), "The change of "), " in first.yaml")
 		expect.Equal(t, fmt.Sprint("the ignored changes of ", first), got, want)

@@ -53,6 +53,7 @@ func (c *cluster) redeploy(args ...string) {
 	expect.Equal(c.h.t, "the server's exit code", s.exit(c.h.t, time.Minute), 0)
 	s.args = append(s.args[:11:11], append([]string{"--bootstrap"}, args...)...) // The first arguments are the name, directory and addresses.
 	s.start(c.h)
+	poll(c.h.t, time.Minute, "the server has started, and handles signals", func() (bool, string) { return strings.Contains(s.log(), "msg="), s.log() })
 }
 
 // The server's pod has no shell, so backup and keys pass through the standard streams of its program.
@@ -127,7 +128,7 @@ func TestPolicyFileBeforeTheRaise(t *testing.T) {
 	c.awaitOutput("The change of Wallet/main in "+first+" is ignored", "incident", "list", "--kind", "policy-file")
 	h.mountPolicy(filePolicy("treasury", pool) + fileTenant)
 	c.awaitOutput("treasury", "policy", "get", "Wallet/main")
-	c.awaitOutput("policy-file", "audit", "list", "setting")
+	c.awaitOutput("setting/policy-file", "audit", "list")
 
 	h.exe = old
 	c.redeploy("--first-policy", first)

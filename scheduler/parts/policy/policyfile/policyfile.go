@@ -29,6 +29,8 @@ const (
 	retryPasses = 60
 	// copyPasses is how long a follower's file may be ahead of the leader's. Kubelets refresh a Secret within two minutes.
 	copyPasses = 180
+	// startPasses bounds how long a follower with a changed file keeps new nodes waiting at its start.
+	startPasses = 15
 	// maxBytes is well above the size of the largest change that etcd takes.
 	maxBytes = 8 << 20
 )
@@ -95,15 +97,12 @@ func New(env part.Env, cluster Cluster, store config.Source, apply Apply, path s
 	return s
 }
 
-// Begin lets Run work, and waits for its first attempt. It is called once, after the cluster's first policy is
-// stored. first is nil for a server without --first-policy.
-func (s *Service) Begin(ctx context.Context, first *First) {
+// Begin lets Run work, and returns a channel that the first attempt closes. It is called once, after the cluster's
+// first policy is stored. first is nil for a server without --first-policy.
+func (s *Service) Begin(first *First) (tried <-chan struct{}) {
 	s.first = first
 	close(s.begun)
-	select {
-	case <-s.tried:
-	case <-ctx.Done():
-	}
+	return s.tried
 }
 
 // Run follows the file until ctx ends.
@@ -134,7 +133,9 @@ func (s *Service) Pass(ctx context.Context) time.Duration {
 	if err == nil {
 		s.failures = 0
 		s.report(found)
-		s.noteTried()
+		if found != nil || !s.awaitsLeader(now) {
+			s.noteTried()
+		}
 		return readEvery
 	}
 	if s.failures++; s.failures >= retryPasses {
@@ -144,6 +145,12 @@ func (s *Service) Pass(ctx context.Context) time.Duration {
 		}
 	}
 	return readEvery
+}
+
+// awaitsLeader reports whether a server that has just started should wait for its file to be applied. Its own term
+// as the leader begins a moment after its election.
+func (s *Service) awaitsLeader(file reading) bool {
+	return s.passes < startPasses && holdsDocuments(file.text) && recordIn(s.cluster.View()).Copies[s.Self].Due
 }
 
 func (s *Service) read() reading {
