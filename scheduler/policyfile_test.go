@@ -363,10 +363,12 @@ func TestAPolicyFileThatIsBeingWrittenRemovesNothing(t *testing.T) {
 func TestAPolicyFileNamesItsMistakesAndWarnsPeople(t *testing.T) {
 	t.Parallel()
 	w := newFileWorld(t)
-	w.write("kind: Pool\nname: p\ncoin: RVN\npassword: hunter2\nfeee: 1%\n", "s1")
-	w.wantFault("s1", w.path("s1")+" is refused", "line 5, column 1", `did you mean "fee"`, "correct the file")
-	if got := w.fault("s1"); strings.Contains(got, "hunter2") {
-		t.Errorf("got %q, want no password", got)
+	for mistake, cause := range map[string]string{"feee: 1%": `did you mean "fee"`, "fee: [": "ends inside brackets"} {
+		w.write("kind: Pool\nname: p\ncoin: RVN\npassword: hunter2\n"+mistake, "s1")
+		w.wantFault("s1", w.path("s1")+" is refused", "line 5, column", cause, "correct the file")
+		if got := w.fault("s1"); strings.Contains(got, "hunter2") {
+			t.Errorf("got %q, want no password", got)
+		}
 	}
 	expect.NoError(t, os.Mkdir(w.path("s2"), 0o700))
 	w.write(versions{"Tenant/a": 1}.text(), "s1")
