@@ -1,23 +1,18 @@
-{{- $role := print .Release.Namespace ":" .Release.Name "-agent" -}}
+{{- $account := print .Release.Name "-agent" }}
+{{- $role := print .Release.Namespace ":" $account -}}
 apiVersion: v1
 kind: ServiceAccount
-metadata:
-  name: {{ .Release.Name }}-agent
-  labels: {{- include "sluice.labels" . | nindent 4 }}
+{{ include "sluice.metadata" (dict "root" . "name" $account) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
-metadata:
-  name: {{ $role | quote }}
-  labels: {{- include "sluice.labels" . | nindent 4 }}
+{{ include "sluice.metadata" (dict "root" . "name" $role "clusterWide" true) }}
 rules:
   - {apiGroups: [""], resources: [pods, nodes], verbs: [list, watch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
-metadata:
-  name: {{ $role | quote }}
-  labels: {{- include "sluice.labels" . | nindent 4 }}
+{{ include "sluice.metadata" (dict "root" . "name" $role "clusterWide" true) }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $role | quote }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ .Release.Name }}-agent, namespace: {{ .Release.Namespace | quote }}}
+  - {kind: ServiceAccount, name: {{ $account }}, namespace: {{ .Release.Namespace | quote }}}

@@ -1,24 +1,12 @@
-{{- $join := .Values.join }}
-{{- if and $join.servers (eq (empty $join.token) (empty $join.secretName)) }}
-{{- fail "join.servers needs either join.token or join.secretName" }}
-{{- end }}
-{{- if and $join.token (not $join.servers) }}
-{{- fail "join.token needs join.servers" }}
-{{- end }}
-{{- if and $join.servers .Values.firstPolicy }}
-{{- fail "firstPolicy is for the chart's own server; with join.servers, use sluice policy apply" }}
-{{- end }}
-{{- if not $join.secretName }}
+{{- $name := include "sluice.secretName" . }}
+{{- if not .Values.join.secretName }}
 apiVersion: v1
 kind: Secret
-metadata:
-  name: {{ include "sluice.secretName" . }}
-  labels: {{- include "sluice.labels" . | nindent 4 }}
+{{ include "sluice.metadata" (dict "root" . "name" $name) }}
 data:
-  {{- if $join.token }}
-  token: {{ $join.token | b64enc }}
+  {{- with .Values.join.token }}
+  token: {{ b64enc . }}
   {{- else }}
-  {{- $installed := lookup "v1" "Secret" .Release.Namespace (include "sluice.secretName" .) }}
-  secret: {{ dig "data" "secret" (randAlphaNum 48 | b64enc) $installed }}
+  secret: {{ lookup "v1" "Secret" .Release.Namespace $name | dig "data" "secret" (randAlphaNum 48 | b64enc) }}
   {{- end }}
 {{- end }}

@@ -1,32 +1,42 @@
+{{- define "sluice.serverEnv" -}}
+# These two serve the command line under `kubectl exec`.
+- {name: SLUICE_CACERT, value: /var/lib/sluice/server/ca/ca.pem}
+- {name: SLUICE_TOKEN_FILE, value: /var/lib/sluice/server/admin-token}
+{{- end }}
+
 {{- if not .Values.join.servers }}
-{{- $name := print .Release.Name "-server" -}}
+{{- $server := .Values.server }}
+{{- $name := print .Release.Name "-server" }}
+{{- $metadata := include "sluice.metadata" (dict "root" . "name" $name) }}
+{{- $policy := .Values.policy | default "" }}
+{{- $monitored := (.Values.serviceMonitor | default dict).enabled }}
+{{- /* The kubelet takes a minute to refresh a mounted Secret. A restart lets `helm upgrade --wait` wait for the policy. */}}
+{{- $annotations := dict "checksum/policy" (list .Values.firstPolicy $policy | toJson | sha256sum) }}
+{{- /* Port 7072 opens once the server has tried to apply the policy. */}}
+{{- $started := "{tcpSocket: {port: 7072}, periodSeconds: 2, failureThreshold: 900}" }}
+{{- $ready := "{httpGet: {path: /readyz, port: 7080, scheme: HTTPS}, periodSeconds: 5, timeoutSeconds: 5}" }}
+{{- $alive := "{httpGet: {path: /healthz, port: 7080, scheme: HTTPS}, timeoutSeconds: 10, failureThreshold: 12}" -}}
+# The volume holds the books, so only a person deletes it.
 apiVersion: v1
 kind: PersistentVolumeClaim
-metadata:
-  name: {{ $name }}
-  labels: {{- include "sluice.labels" . | nindent 4 }}
-  # The volume holds the books, so only a person deletes it.
-  annotations: {helm.sh/resource-policy: keep}
+{{ include "sluice.metadata" (dict "root" . "name" $name "annotations" (dict "helm.sh/resource-policy" "keep")) }}
 spec:
   accessModes: [ReadWriteOnce]
-  resources: {requests: {storage: {{ .Values.server.storage | quote }}}}
-  {{- with .Values.server.storageClass }}
+  resources: {requests: {storage: {{ $server.storage | quote }}}}
+  {{- with $server.storageClass }}
   storageClassName: {{ quote . }}
   {{- end }}
 ---
 apiVersion: v1
 kind: Secret
-metadata:
-  name: {{ $name }}
-  labels: {{- include "sluice.labels" . | nindent 4 }}
+{{ $metadata }}
 data:
-  policy.yaml: {{ .Values.firstPolicy | b64enc | quote }}
+  first-policy.yaml: {{ .Values.firstPolicy | b64enc | quote }}
+  policy.yaml: {{ $policy | b64enc | quote }}
 ---
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ $name }}
-  labels: {{- include "sluice.labels" . | nindent 4 }}
+{{ $metadata }}
 spec:
   selector: {{- include "sluice.labels" . | nindent 4 }}
     app.kubernetes.io/component: server
@@ -37,12 +47,13 @@ spec:
     - {name: tls-raft, port: 7071}
     - {name: tls-join, port: 7072}
     - {name: https, port: 7080}
+    {{- if $monitored }}
+    - {name: https-metrics, port: 7090}
+    {{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata:
-  name: {{ $name }}
-  labels: {{- include "sluice.labels" . | nindent 4 }}
+{{ $metadata }}
 spec:
   replicas: 1
   strategy: {type: Recreate}
@@ -50,13 +61,8 @@ spec:
     matchLabels: {{- include "sluice.labels" . | nindent 6 }}
       app.kubernetes.io/component: server
   template:
-    metadata:
-      labels: {{- include "sluice.labels" . | nindent 8 }}
-        app.kubernetes.io/component: server
-      annotations: {checksum/policy: {{ sha256sum .Values.firstPolicy | quote }}}
-    spec:
+    {{- include "sluice.pod" (dict "root" . "component" "server" "annotations" $annotations) | nindent 4 }}
       automountServiceAccountToken: false
-      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -65,12 +71,8 @@ spec:
         # The server refuses keys that the kubelet has opened to the group.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
-      tolerations: {{ toJson .Values.server.tolerations }}
-      nodeSelector: {{ toJson .Values.server.nodeSelector }}
       containers:
         - name: server
-          {{- include "sluice.image" . | nindent 10 }}
           args:
             - server
             - --bootstrap
@@ -80,25 +82,32 @@ spec:
             - --http=:7080
             - --node-secret-file=/run/secrets/sluice/secret
             {{- if .Values.firstPolicy }}
-            - --first-policy=/run/secrets/policy/policy.yaml
+            - --first-policy=/run/secrets/policy/first-policy.yaml
+            {{- end }}
+            {{- if $policy }}
+            - --policy-file=/run/secrets/policy/policy.yaml
+            {{- end }}
+            {{- if $monitored }}
+            - --metrics=:7090
+            {{- end }}
+            {{- if $server.waitForRestore }}
+            - --wait-for-restore
             {{- end }}
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-          resources: {{ toJson .Values.server.resources }}
-          terminationMessagePolicy: FallbackToLogsOnError
-          env:
-            # These two serve the command line under `kubectl exec`.
-            - {name: SLUICE_CACERT, value: /var/lib/sluice/server/ca/ca.pem}
-            - {name: SLUICE_TOKEN_FILE, value: /var/lib/sluice/server/admin-token}
-            {{- include "sluice.env" .Values.server.env | indent 12 }}
-          # This port opens once the first policy is in force.
-          startupProbe: {tcpSocket: {port: 7072}, periodSeconds: 2, failureThreshold: 900}
-          readinessProbe: {httpGet: {path: /readyz, port: 7080, scheme: HTTPS}, periodSeconds: 5, timeoutSeconds: 5}
+          {{- include "sluice.container" (dict "root" . "component" "server" "env" (include "sluice.serverEnv" .)) | nindent 10 }}
+          {{- if not $server.waitForRestore }}
+          {{- include "sluice.probe" (list $server "startupProbe" $started) | nindent 10 }}
+          {{- include "sluice.probe" (list $server "readinessProbe" $ready) | nindent 10 }}
+          {{- include "sluice.probe" (list $server "livenessProbe" $alive) | nindent 10 }}
+          {{- end }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/sluice}
             - {name: join, mountPath: /run/secrets/sluice, readOnly: true}
             - {name: policy, mountPath: /run/secrets/policy, readOnly: true}
+            {{- include "sluice.items" $server.extraVolumeMounts | indent 12 }}
       volumes:
         - {name: data, persistentVolumeClaim: {claimName: {{ $name }}}}
         - {name: join, secret: {secretName: {{ include "sluice.secretName" . }}, defaultMode: 0440}}
         - {name: policy, secret: {secretName: {{ $name }}, defaultMode: 0440}}
+        {{- include "sluice.items" $server.extraVolumes | indent 8 }}
 {{- end }}
