@@ -74,12 +74,12 @@ func (c *kubeCluster) pause(value string, miners int) {
 	c.small.awaitMiners(miners)
 }
 
-// marks returns all that Sluice could leave in the cluster or on its nodes.
+// marks returns all that Sluice could leave in the cluster or on its nodes, except the empty folder that the guide names.
 func (c *kubeCluster) marks() string {
 	return strings.Join([]string{
 		c.run("kubectl", "get", "nodes", "-o", "jsonpath={range .items[*]}{.spec}{.metadata.labels}{.metadata.annotations}{end}"),
 		c.run("sh", "-c", "kubectl get clusterroles,clusterrolebindings,all,secrets,serviceaccounts -A -o name | grep sluice || true"),
-		c.small.shell("find /run /etc /opt /var/lib -maxdepth 2 -path '*sluice*'"),
+		c.small.shell("find /run /etc /opt /var/lib -maxdepth 2 -path '*sluice*' -not -path /run/sluice-kubernetes"),
 	}, "\n")
 }
 
@@ -163,12 +163,12 @@ func TestKubernetesMishaps(t *testing.T) {
 		c.uninstall(before)
 		c.write("policy.yaml", "") // The volume has the policy.
 		for _, n := range c.nodes() {
-			n.shell("mv driver/usr /opt/driver")
+			n.shell("mv driver/usr /opt/driver; mv driver/dev/* /dev")
 			n.loadDriver() // Only its script is left.
 		}
 		c.run("sh", "-c", c.guideCommand("helm install")+rigValues+",driverPrefix=/opt/driver")
 		n.awaitMiners(3)
-		n.shell("cp -a /opt/driver driver/usr")
+		n.shell("cp -a /opt/driver driver/usr; mv /dev/nvidia* driver/dev")
 	})
 	c.step("another cluster's server", func() {
 		c.uninstall(before)
@@ -182,10 +182,14 @@ func TestKubernetesMishaps(t *testing.T) {
 // correctValues installs the chart with a wrong path and a wrong policy, and mends both.
 func (c *kubeCluster) correctValues() {
 	c.write("wrong.yaml", "{kind: Site, name: main, zone: UTC, power: {cap: 20kW}, tariff: absent}")
-	c.run("sh", "-c", c.guideCommand("helm install")+rigValues+",kubeletDir=/opt/kubelet --set-file firstPolicy=wrong.yaml --wait=hookOnly")
+	install := strings.Replace(c.guideCommand("helm install"), "policy=policy.yaml", "firstPolicy=wrong.yaml", 1)
+	c.run("sh", "-c", install+rigValues+",kubeletDir=/opt/kubelet --wait=hookOnly")
 	c.awaitText("kubectl -n sluice describe pods", "/opt/kubelet/pod-resources is not a directory")
 	c.awaitText("kubectl -n sluice describe pods", "error: --first-policy")
-	c.run("sh", "-c", "helm upgrade sluice ./sluice-*.tgz -n sluice --reuse-values --set kubeletDir=/var/lib/kubelet --set-file firstPolicy=policy.yaml")
+	const upgrade = "helm upgrade sluice ./sluice-*.tgz -n sluice --reuse-values "
+	c.run("sh", "-c", upgrade+"--set kubeletDir=/var/lib/kubelet,firstPolicy= --set-file policy=wrong.yaml")
+	c.awaitText(inServer+"incident list", "policy-file")
+	c.run("sh", "-c", upgrade+"--set-file policy=policy.yaml")
 	c.awaitAllMining()
 }
 

@@ -19,7 +19,7 @@ func TestFirstFilledKubernetes(t *testing.T) {
 	go http.Serve(listenAt(c.home, mirror), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { whatToMine(w, r, rigCoins) }))
 	pool, ravencoin := &rigWorld{credits: map[string]float64{}}, rigCoins[1]
 	go serveEach(listenAt(c.home, machineAddress+":6060"), func(miner net.Conn) { pool.takeShares(miner, ravencoin) })
-	c.run("cc", "-o", "miners/t-rex", c.write("t-rex.c", read(t, "testdata/fill/t-rex.c")))
+	c.compileMiner("t-rex")
 
 	rig := ownWords(quoteOf(t, "fleet/kubernetes.md", "```yaml\n(kind: Rig.*?)```"))
 	c.write("policy.yaml", strings.Replace(rig, "L40S", "RTX 3080", 1)+"pricesUrl: http://"+mirror+"\n")

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -26,8 +27,8 @@ const (
 const podNetwork = `{"cniVersion": "0.4.0", "name": "pods", "plugins": [
 {"type": "bridge", "bridge": "pods", "isDefaultGateway": true, "ipam": {"type": "host-local", "subnet": "198.51.100.0/24"}}]}`
 
-// kubeBasics are a volume for the chart's server, and a high priority.
-const kubeBasics = `apiVersion: v1
+// serverVolume stands in for a storage class.
+const serverVolume = `apiVersion: v1
 kind: PersistentVolume
 metadata: {name: server}
 spec:
@@ -35,8 +36,9 @@ spec:
   accessModes: [ReadWriteOnce]
   local: {path: /var/lib/volume}
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [gpu1.test]}]}]}}
----
-apiVersion: scheduling.k8s.io/v1
+`
+
+const highPriority = `apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata: {name: serving}
 value: 1000
@@ -46,6 +48,7 @@ value: 1000
 type kubeCluster struct {
 	*home
 	big, small *kubeNode
+	images     []string // Every node imports these archives.
 }
 
 // bootKubernetes returns nil in the test's first run, as onOwnMachine returns false.
@@ -63,21 +66,21 @@ func bootKubernetes(t *testing.T) *kubeCluster {
 	_, admin := startControlPlane(c.home, podNetwork, "TaintNodesByCondition")
 	c.start("controllers", "kube-controller-manager", "--kubeconfig="+admin, "--leader-elect=false", "--secure-port=0",
 		"--root-ca-file="+c.path("certs", "apiserver.crt"),
-		"--controllers=deployment,replicaset,daemonset,endpoint,garbagecollector,serviceaccount,root-ca-cert-publisher,persistentvolume-binder")
+		"--controllers=deployment,replicaset,daemonset,endpoint,garbagecollector,podgc,serviceaccount,root-ca-cert-publisher,"+
+			"persistentvolume-binder,pvc-protection,pv-protection")
 	go serveEach(listenAt(c.home, machineAddress+":3333"), func(miner net.Conn) { io.Copy(io.Discard, miner) })
 	c.serveNames()
 
 	c.write("policy.yaml", read(t, "testdata/fill/policy.yaml"))
 	c.write("miners/events", "")
-	c.run("cc", "-o", "miners/gpu", c.write("gpu.c", read(t, "testdata/fill/gpu.c")))
-	c.pack("chart", "-o", c.path("work", "sluice-"+sluiceVersion+".tgz"))
-	c.pack("image", "-o", c.path("sluice.tar"), "-program", binary, "-cc", "cc", "-roots", os.DevNull, "-licenses", "LICENSE")
-	images := []string{c.write("busybox.tar", busyboxImage(t)), c.path("sluice.tar")}
-	c.big, c.small = bootKubeNode(c.home, 1, 8, images...), bootKubeNode(c.home, 2, 4, images...)
+	c.compileMiner("gpu")
+	c.pack("chart", "-version", sluiceVersion, "-o", c.path("work", "sluice-"+sluiceVersion+".tgz"))
+	c.images = []string{c.write("busybox.tar", busyboxImage(t)), c.packImage(binary, sluiceVersion)}
+	c.big, c.small = bootKubeNode(c.home, 1, 8, c.images...), bootKubeNode(c.home, 2, 4, c.images...)
 	for _, n := range c.nodes() {
 		n.offer("gpu", n.gpus...)
 	}
-	c.create(kubeBasics)
+	c.create(serverVolume + "---\n" + highPriority)
 	c.succeeds("pods have an account", "kubectl", "get", "serviceaccount", "default")
 	t.Cleanup(c.showFailure)
 	return c
@@ -85,9 +88,21 @@ func bootKubernetes(t *testing.T) *kubeCluster {
 
 func (c *kubeCluster) nodes() []*kubeNode { return []*kubeNode{c.big, c.small} }
 
+func (c *kubeCluster) compileMiner(name string) {
+	source, err := filepath.Abs("testdata/fill/" + name + ".c")
+	check(c.t, err)
+	c.run("cc", "-o", "miners/"+name, source)
+}
+
+func (c *kubeCluster) packImage(program, version string) (archive string) {
+	archive = c.path("sluice-" + version + ".tar")
+	c.pack("image", "-version", version, "-o", archive, "-program", program, "-cc", "cc", "-roots", os.DevNull, "-licenses", "LICENSE")
+	return archive
+}
+
 // pack builds a file as `make packages` does.
 func (c *kubeCluster) pack(kind string, args ...string) {
-	cmd := exec.Command("go", append([]string{"run", "./deploy/packages/pack", kind, "-version", sluiceVersion}, args...)...)
+	cmd := exec.Command("go", append([]string{"run", "./deploy/packages/pack", kind}, args...)...)
 	cmd.Dir, cmd.Env = "../..", append(os.Environ(), "SOURCE_DATE_EPOCH=0", "GOPROXY=off")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		c.t.Fatalf("%s: %v\n%s", cmd, err, out)
@@ -142,7 +157,11 @@ const rigValues = " --set image.pullPolicy=Never,agent.env.FAKE_NVML=/run/nvidia
 
 // guideCommand returns the command of the guide that begins with some words.
 func (c *kubeCluster) guideCommand(start string) string {
-	page := strings.NewReplacer("\\\n", "", "registry.example.org/sluice", sluiceImage).Replace(read(c.t, "../../docs/fleet/kubernetes.md"))
+	return c.commandOf(read(c.t, "../../docs/fleet/kubernetes.md"), start)
+}
+
+func (c *kubeCluster) commandOf(page, start string) string {
+	page = strings.NewReplacer("\\\n", "", "registry.example.org/sluice", sluiceImage).Replace(page)
 	for line := range strings.SplitSeq(page, "\n") {
 		if strings.HasPrefix(line, start) {
 			return line

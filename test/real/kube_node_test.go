@@ -8,6 +8,8 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -73,15 +75,22 @@ func bootKubeNode(h *home, index, gpus int, images ...string) *kubeNode {
 	h.succeeds(n.name+" boots", "test", "-e", n.dir+"/booted")
 	n.startContainerd()
 	for _, image := range images {
-		h.succeeds("containerd has "+image, "nsenter", n.enter("ctr -n k8s.io images import --base-name "+sluiceImage+" "+image)...)
+		n.importImage(image)
 	}
 	n.startKubelet()
-	h.t.Cleanup(func() { // Only runc removes the cgroups of its containers.
-		n.kubelet.Process.Kill()
-		h.try("nsenter", n.enter(`r="runc --root /run/containerd/runc/k8s.io"; for id in $($r list -q); do $r delete --force $id; done`)...)
-	})
+	h.t.Cleanup(n.powerOff)
 	n.prepareDriver()
 	return n
+}
+
+func (n *kubeNode) importImage(archive string) {
+	n.succeeds("containerd has "+archive, "nsenter", n.enter("ctr -n k8s.io images import --base-name "+sluiceImage+" "+archive)...)
+}
+
+// powerOff kills the kubelet and all containers. Only runc removes the cgroups of its containers.
+func (n *kubeNode) powerOff() {
+	n.kubelet.Process.Kill()
+	n.try("nsenter", n.enter(`r="runc --root /run/containerd/runc/k8s.io"; for id in $($r list -q); do $r delete --force $id; done`)...)
 }
 
 func (n *kubeNode) enter(script string) []string {
@@ -113,8 +122,19 @@ func (h *home) repeat(step func()) {
 	h.t.Cleanup(wg.Wait)
 }
 
-// prepareDriver writes the files of the GPU Operator's driver, and keeps NVML's lists of processes true.
+// unusedMajor is reserved for experiments, so that the device nodes lead to no real driver.
+const unusedMajor = 60
+
+// prepareDriver writes the files of the GPU Operator's driver, and keeps NVML's lists of processes true. As with the real
+// one, the device nodes lie below the driver's root, the node's /dev has none, and there is no nvidia-modprobe.
 func (n *kubeNode) prepareDriver() {
+	minors := map[string]int{"nvidiactl": 255, "nvidia-uvm": 254}
+	for i := range n.gpus {
+		minors[fmt.Sprint("nvidia", i)] = i
+	}
+	for name, minor := range minors {
+		n.shell(fmt.Sprintf("mkdir -p driver/dev; mknod -m 666 driver/dev/%s c %d %d", name, unusedMajor, minor))
+	}
 	libraries := filepath.Dir(n.write(n.name+"/driver/usr/lib64/libc.so.6", "the C library of another distribution"))
 	library, err := nvmlfake.Build(libraries)
 	check(n.t, err)
@@ -181,10 +201,28 @@ func (n *kubeNode) awaitMiners(want int) {
 	})
 }
 
+// awaitWallet waits until so many miners run, and all were started with a wallet's address.
+func (n *kubeNode) awaitWallet(address string, miners int) {
+	n.t.Helper()
+	want := slices.Repeat([]string{address}, miners)
+	n.until(fmt.Sprint("the miners of ", n.name, " pay ", want), func() (bool, string) {
+		var got []string
+		for _, pid := range n.miners() {
+			id, _ := strconv.Atoi(pid)
+			args := commandLine(id)
+			got = append(got, args[len(args)-1])
+		}
+		return slices.Equal(got, want), fmt.Sprint(got)
+	})
+}
+
+// defaultLimit is the power limit of the scripted cards, in mW.
+const defaultLimit = "320000"
+
 // loweredLimits counts the GPUs whose power limit is not the default.
 func (n *kubeNode) loweredLimits() (count int) {
 	for _, uuid := range n.gpus {
-		if limit := n.nvml.Limit(uuid); limit != "" && limit != "320000" {
+		if limit := n.nvml.Limit(uuid); limit != "" && limit != defaultLimit {
 			count++
 		}
 	}

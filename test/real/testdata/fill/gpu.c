@@ -1,6 +1,6 @@
 // A miner, or a pod's work, on scripted GPUs. Each GPU is a file in /opt/miners. A miner locks its byte 0, and a pod its byte 1.
 //
-//   gpu mine API_PORT POOL_HOST POOL_PORT   loads CUDA's library, reports a steady rate, and ignores SIGTERM
+//   gpu mine API_PORT POOL_HOST POOL_PORT   opens CUDA's library and device nodes, reports a steady rate, and ignores SIGTERM
 //   gpu work NAME                          logs its start, any miner on its GPUs, and its stop
 //   gpu init NAME                          does the same for a second
 #include <arpa/inet.h>
@@ -12,6 +12,8 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "nodes.h"
 
 static volatile sig_atomic_t stopped;
 
@@ -53,6 +55,7 @@ int main(int argc, char **argv) {
     if (argc < 3 || chdir("/opt/miners")) return 2;
     int mines = !strcmp(argv[1], "mine"), gpus[8], count = 0;
     for (char *uuid = strtok(strdup(getenv("NVIDIA_VISIBLE_DEVICES")), ","); uuid; uuid = strtok(NULL, ",")) {
+        if (mines) need_device_nodes(uuid);
         struct flock lock = {.l_type = F_RDLCK, .l_start = !mines, .l_len = 1};
         gpus[count] = open(uuid, O_RDONLY);
         if (fcntl(gpus[count++], F_SETLK, &lock)) {

@@ -1,4 +1,4 @@
-# The chart's first policy. A miner lowers its GPU's power limit, which must not outlast it.
+# The chart's policy. A miner lowers its GPU's power limit, which must not outlast it.
 {kind: Site, name: main, zone: UTC, power: {cap: 20kW}, tariff: flat}
 ---
 {kind: Tariff, name: flat, currency: USD, bands: [{price: 0.020 USD/kWh}]}

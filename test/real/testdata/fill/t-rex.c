@@ -10,6 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "nodes.h"
+
 static char *flag(char **argv, const char *name) {
     for (; argv[0] && argv[1]; argv++)
         if (!strcmp(argv[0], name)) return argv[1];
@@ -40,6 +42,7 @@ static void call(int pool, const char *method, char **argv, const char *last) {
 int main(int argc, char **argv) {
     if (argc == 2 && !strcmp(argv[1], "--version")) return puts("T-Rex v0.26.8") < 0;
     signal(SIGPIPE, SIG_IGN);
+    need_device_nodes(getenv("NVIDIA_VISIBLE_DEVICES"));
     struct flock lock = {.l_type = F_RDLCK, .l_len = 1};
     if (chdir("/opt/miners") || fcntl(open(getenv("NVIDIA_VISIBLE_DEVICES"), O_RDONLY), F_SETLK, &lock)) fail("the GPU");
 
