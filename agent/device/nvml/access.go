@@ -50,6 +50,10 @@ func (d *Driver) Access(ctx context.Context, uuids []string) (device.Access, err
 		}
 	}
 	a.Foreign = slices.DeleteFunc(d.root().Exclusive(), func(path string) bool { return slices.Contains(a.Nodes, path) })
+	if source := devfs.Root(d.host().driverRoot().path); source != "" { // The originals lead to the same GPUs.
+		isOwn := func(path string) bool { return slices.Contains(a.Nodes, d.root().Twin(source, path)) }
+		a.Foreign = append(a.Foreign, slices.DeleteFunc(source.Exclusive(), isOwn)...)
+	}
 	if len(a.Nodes) > 0 {
 		// A reload of the driver leaves the node without its module. A site without the tool loads it otherwise.
 		_ = d.modprobe(ctx, loadUnifiedMemory)
@@ -79,6 +83,10 @@ func (d *Driver) root() devfs.Root { return d.host().devfs() }
 // the device's own. CUDA would make them by itself through a setuid program, but no workload may run one.
 func (d *Driver) prepareNodes(ctx context.Context, uuid string) (own []string, err error) {
 	root := d.root()
+	if err := d.host().mirrorNodes(); err != nil && !exists(root.UnifiedMemory()) {
+		return nil, workload.Errorf(workload.Unavailable, "cannot copy the driver's device nodes: %s", workload.OneLine(err.Error(), 200)).
+			Hint("run the agent as root, or in a privileged container")
+	}
 	if !exists(root.Control()) {
 		return nil, nil // This library reaches its GPUs in another way, as under WSL.
 	}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/sluice-project/sluice/agent/device/nvml/devfs"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -49,6 +50,15 @@ func (r driverRoot) program(name string) string {
 		return path
 	}
 	return name
+}
+
+// mirrorNodes gives the system's /dev the device nodes of a driverRoot. As for NVIDIA's device plugin, those are
+// in the root's own dev if it has one.
+func (h Host) mirrorNodes() error {
+	if root := h.driverRoot(); root.path != "" {
+		return h.devfs().Mirror(devfs.Root(root.path))
+	}
+	return nil
 }
 
 // link fills a folder with links to the driver's own files. Their folder cannot go on a search path,

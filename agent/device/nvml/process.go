@@ -56,6 +56,7 @@ func (p *pool) start() (*process, error) {
 	if err != nil {
 		return nil, err
 	}
+	_ = p.host.mirrorNodes() // NVML makes its own nodes where it may, and prepareNodes reports the failure.
 	// Pipes of our own: deadlines work on them, and nothing reads behind us.
 	inRead, inWrite, err := os.Pipe()
 	if err != nil {
