@@ -63,6 +63,7 @@ func (a *Agent) open() error {
 	if note != "" {
 		a.config.Log.Error("agent state was damaged; the previous generation is used", "note", note)
 	}
+	a.inheritFaults(&rec)
 	a.record = rec
 	if rec.Stuck == nil {
 		a.record.Stuck = map[string][]shim.Process{}

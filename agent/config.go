@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/tls"
 	"log/slog"
@@ -34,6 +35,9 @@ type Config struct {
 	VerifyPlan func(body, signature []byte, now time.Time) error
 	DataDir    string
 	Servers    []string // host:port, any of the cluster's
+	// GPUStateDir outlives a DataDir that ends with the agent's container. It holds the settings that the agent has
+	// overwritten, and a copy of the devices' faults. It may be empty.
+	GPUStateDir string
 	// TLS is asked for each connection, so that a renewed certificate is used.
 	// Without it the session is plain text, which Plaintext must allow.
 	TLS       func() (*tls.Config, error)
@@ -158,6 +162,9 @@ func (c *Config) defaults() error {
 
 // silence is after how many heartbeats without a word a session is given up.
 const silence = 5
+
+// SettingsDir returns the directory that holds the GPUs' former settings.
+func (c Config) SettingsDir() string { return cmp.Or(c.GPUStateDir, c.DataDir) }
 
 // Dialer returns the part of the configuration that reaches the servers.
 func (c Config) Dialer() session.Dialer {

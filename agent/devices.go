@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/agent/parts/miners"
 	"github.com/sluice-project/sluice/agent/parts/part"
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/store"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -22,6 +23,9 @@ func (a *Agent) rediscovered(status []device.DriverStatus) {
 	a.occupancy.ListOwnersGPUs()
 	a.supervision.TakeDriverFaults()
 	a.inventory.Report()
+	if a.config.Fill.Owner != "" { // No miner outlives an agent there, and the driver may have come only now.
+		a.Go(func() { a.tuning.RestoreInherited(a.ctx) })
+	}
 }
 
 // keepSlots notes where devices are. One that goes by another name now keeps its place on
@@ -110,14 +114,28 @@ func (a *Agent) takeSamples(fresh []workload.Sample, tenants []part.Occupancy, s
 	a.miners.SaveBenchmarks(false)
 }
 
-// openRestorers lets drivers keep the settings that they overwrite in the data directory.
+// inheritFaults gives a new data directory the faults that an earlier agent has found.
+func (a *Agent) inheritFaults(rec *store.Record) {
+	if a.config.GPUStateDir == "" {
+		return
+	}
+	a.faults = &store.FaultCopy{Dir: a.config.GPUStateDir, Cluster: a.config.Cluster}
+	if len(rec.Slots) > 0 {
+		return
+	}
+	if err := a.faults.Restore(rec); err != nil {
+		a.config.Log.Error("the faults that devices had before cannot be read", "error", err)
+	}
+}
+
+// openRestorers lets drivers keep the settings that they overwrite on disk.
 func (a *Agent) openRestorers() {
 	for _, d := range a.config.Drivers {
 		r, restores := d.(device.Restorer)
 		if !restores {
 			continue
 		}
-		if err := r.KeepSettingsIn(a.config.DataDir, a.node.Boot); err != nil {
+		if err := r.KeepSettingsIn(a.config.SettingsDir(), a.node.Boot); err != nil {
 			a.config.Log.Error("the settings that devices had before cannot be read; the present ones stay", "error", err)
 		}
 	}

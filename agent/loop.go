@@ -23,11 +23,12 @@ type loop struct {
 	execute       func([]reconcile.Effect)
 
 	store   *store.Store
-	record  store.Record  // what the controller does not keep itself
-	dirty   bool          // record differs from the disk in something that can wait
-	failed  bool          // the newest save did not succeed
-	saved   time.Duration // CLOCK_BOOTTIME, of the newest save
-	savedIn time.Duration // how long it took
+	faults  *store.FaultCopy // It is nil without Config.GPUStateDir.
+	record  store.Record     // what the controller does not keep itself
+	dirty   bool             // record differs from the disk in something that can wait
+	failed  bool             // the newest save did not succeed
+	saved   time.Duration    // CLOCK_BOOTTIME, of the newest save
+	savedIn time.Duration    // how long it took
 }
 
 func (l *loop) Context() context.Context { return l.ctx }
@@ -91,6 +92,11 @@ func (l *loop) Save() bool {
 	l.record.Memory = l.controller.Memory
 	began := l.node.Boottime()
 	defer func() { l.saved = l.node.Boottime(); l.savedIn = l.saved - began }()
+	if l.faults != nil {
+		if err := l.faults.Save(l.record); err != nil {
+			l.node.Log.Error("the copy of the devices' faults is not written", "error", err)
+		}
+	}
 	if err := l.store.Save(l.record); err != nil {
 		l.node.Log.Error("agent state not written", "error", err)
 		l.dirty, l.failed = true, true

@@ -58,7 +58,7 @@ func (a *Agent) newParts(secretsKey wire.SecretsKey) {
 	a.files = files.New(a.node, files.Config{Silence: c.Silence})
 	a.progress = progress.New(a.node)
 	a.access = access.New(a.node, access.Config{KeepLogs: c.KeepLogs})
-	a.tuning = tuning.Open(c.DataDir, a.node.Devices, c.Log)
+	a.tuning = tuning.Open(c.SettingsDir(), a.node.Devices, c.Log)
 }
 
 func (a *Agent) connectParts() {

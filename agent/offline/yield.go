@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -17,10 +16,8 @@ import (
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/guest/claim"
 	"github.com/sluice-project/sluice/agent/parts/part"
-	"github.com/sluice-project/sluice/agent/parts/tuning"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner"
-	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/agent/store"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/pace"
@@ -35,6 +32,8 @@ const (
 // YieldRequest asks for some of a node's GPUs.
 type YieldRequest struct {
 	DataDir string
+	// GPUStateDir is the agent's, if it has one.
+	GPUStateDir string
 	// GPUs are slots or UUIDs. Without any, the request is for all.
 	GPUs  []string
 	Claim claim.Claim
@@ -190,28 +189,9 @@ func (y *yielder) restoreSettings(ctx context.Context) (done bool) {
 	if y.Agent != nil {
 		return y.Agent.Restore(ctx, slices.Collect(maps.Keys(y.slots)))
 	}
-	lock, err := os.OpenFile(filepath.Join(y.DataDir, "lock"), os.O_RDWR, 0)
-	if err != nil {
-		return false
+	claimed := func(uuid string) bool {
+		_, found := y.slots[uuid]
+		return found
 	}
-	defer lock.Close()
-	alone := part.TryLock(lock, 0)
-	driver := y.NewDriver()
-	devices := device.NewSet("local", []device.Driver{driver}, nil, 0)
-	defer devices.Close()
-	tuner := tuning.Open(y.DataDir, devices, slog.New(slog.DiscardHandler))
-	changed := tuner.Tuned()
-	boot, _ := shim.BootID() // The claim has read it already.
-	if r, restores := driver.(device.Restorer); restores && r.KeepSettingsIn(y.DataDir, workload.BootID(boot)) == nil {
-		changed = append(changed, r.Overwritten()...)
-	}
-	changed = slices.DeleteFunc(changed, func(uuid string) bool {
-		_, claimed := y.slots[uuid]
-		return !claimed
-	})
-	if len(changed) == 0 || !alone {
-		return len(changed) == 0
-	}
-	devices.Discover(ctx)
-	return tuner.HandBack(ctx, changed) && len(devices.Devices()) > 0
+	return restoreSettings(ctx, y.DataDir, cmp.Or(y.GPUStateDir, y.DataDir), y.NewDriver(), claimed)
 }

@@ -41,6 +41,16 @@ func Clear(ctx context.Context, root string) (int, error) {
 	return int(ended.Load()), ctx.Err()
 }
 
+// ReleaseAll releases the runs below a root that no Runner watches, without a report of their ends. Their logs stay
+// until they are pruned.
+func ReleaseAll(root string) {
+	for _, id := range foldersIn(root) {
+		if dir := filepath.Join(root, id); !exists(filepath.Join(dir, doneFile)) {
+			_ = os.WriteFile(filepath.Join(dir, doneFile), nil, 0o600) // The next agent reports a run without the mark.
+		}
+	}
+}
+
 // Unreleased lists the runs below a root that no agent has released: those with a recorded exit, and the others.
 func Unreleased(root string) (ended []Ended, live []Run) {
 	for _, id := range foldersIn(root) {

@@ -95,10 +95,12 @@ func (d *Driver) saveLimit(uuid string, s savedLimit) {
 	if s.AdminMW == 0 {
 		delete(d.limits.GPUs, uuid)
 	}
-	path := d.limitsPath
+	path, none := d.limitsPath, len(d.limits.GPUs) == 0
 	data, err := json.Marshal(d.limits)
 	d.mu.Unlock()
-	if path != "" && err == nil {
+	if path != "" && none {
+		_ = os.Remove(path) // An entry that stays names the limit that the GPU has now.
+	} else if path != "" && err == nil {
 		// A full disk must not prevent a cap. The next agent then takes the cap for the administrator's
 		// limit, which errs on the safe side.
 		_ = atomicfile.Write(path, data, atomicfile.Options{Mode: 0o600, Temp: path + ".tmp"})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -45,11 +46,24 @@ const pingEvery = 35 * time.Second
 
 // Dial returns a connection to a server.
 func (c Dialer) Dial(target string) (*grpc.ClientConn, error) {
+	return c.dial(target, new(atomic.Pointer[error]))
+}
+
+// dial stores why the server's certificate was refused in distrust, because gRPC passes on only the text.
+func (c Dialer) dial(target string, distrust *atomic.Pointer[error]) (*grpc.ClientConn, error) {
 	creds := insecure.NewCredentials()
 	if c.TLS != nil {
 		config, err := c.TLS()
 		if err != nil {
 			return nil, workload.Errorf(workload.Denied, "certificate: %w", err)
+		}
+		if verify := config.VerifyConnection; verify != nil {
+			config = config.Clone()
+			config.VerifyConnection = func(s tls.ConnectionState) error {
+				err := verify(s)
+				distrust.Store(&err)
+				return err
+			}
 		}
 		creds = credentials.NewTLS(config)
 	}

@@ -2,6 +2,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -128,7 +129,8 @@ func (cl *Client) converse(ctx context.Context, target string) (leader string, w
 	if target == "" {
 		return "", false, errors.New("no server is configured")
 	}
-	conn, err := cl.config.Dial(target)
+	var distrust atomic.Pointer[error]
+	conn, err := cl.config.dial(target, &distrust)
 	if err != nil {
 		return "", false, err
 	}
@@ -137,6 +139,9 @@ func (cl *Client) converse(ctx context.Context, target string) (leader string, w
 	defer cancel()
 	stream, err := pb.NewAgentServiceClient(conn).Session(ctx)
 	if err != nil {
+		if cause := distrust.Load(); cause != nil {
+			err = cmp.Or(*cause, err)
+		}
 		return "", false, workload.Errorf(workload.Unavailable, "server %s: %w", target, err)
 	}
 	s := &session{cancel: cancel, out: make(chan *pb.AgentMessage, 256)}

@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"log/slog"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 
@@ -33,6 +35,8 @@ type Tuner struct {
 
 	mu    sync.Mutex
 	tuned map[string]tuned // The key is the UUID.
+	// inherited has the entries of an earlier agent, until they are restored.
+	inherited map[string]tuned
 }
 
 type tuned struct {
@@ -51,6 +55,7 @@ func Open(dir string, devices *device.Set, log *slog.Logger) *Tuner {
 	if t.tuned == nil {
 		t.tuned = map[string]tuned{}
 	}
+	t.inherited = maps.Clone(t.tuned)
 	return t
 }
 
@@ -81,7 +86,18 @@ func (t *Tuner) set(ctx context.Context, dev workload.Device, run reconcile.RunI
 // save stores what has to be restored on a device. The caller holds t.mu.
 func (t *Tuner) save(dev workload.Device, now tuned) error {
 	t.tuned[dev.UUID] = now
-	return shim.WriteJSON(t.dir, tuningFile, t.tuned, true)
+	return t.write()
+}
+
+// write leaves no file while nothing has to be restored. The caller holds t.mu.
+func (t *Tuner) write() error {
+	if len(t.tuned) > 0 {
+		return shim.WriteJSON(t.dir, tuningFile, t.tuned, true)
+	}
+	if err := os.Remove(filepath.Join(t.dir, tuningFile)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 func (t *Tuner) lockClocks(ctx context.Context, dev workload.Device, run reconcile.RunID, want device.Clocks) error {
@@ -187,7 +203,8 @@ func (t *Tuner) restore(ctx context.Context, dev workload.Device) error {
 	err = errors.Join(err, t.restoreFans(ctx, dev, was.Fans))
 	if err == nil {
 		delete(t.tuned, dev.UUID)
-		err = shim.WriteJSON(t.dir, tuningFile, t.tuned, true)
+		delete(t.inherited, dev.UUID)
+		err = t.write()
 	}
 	if err != nil {
 		t.log.Warn("clocks or fans not restored", "device", dev.ID, "error", err)
@@ -234,6 +251,20 @@ func (t *Tuner) Reset(e *part.End) {
 	}
 	if dev, ok := t.devices.Device(run.Devices[0]); ok {
 		t.Loop.Go(func() { t.end(t.Loop.Context(), dev, run.ID) })
+	}
+}
+
+// RestoreInherited restores the clocks and fans that an earlier agent's runs have left. Those runs must have ended.
+func (t *Tuner) RestoreInherited(ctx context.Context) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.inherited) == 0 {
+		return
+	}
+	for _, d := range t.devices.Devices() {
+		if was, left := t.inherited[d.UUID]; left && t.tuned[d.UUID].Run == was.Run {
+			t.Restore(ctx, d)
+		}
 	}
 }
 

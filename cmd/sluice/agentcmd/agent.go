@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
 
@@ -22,6 +23,7 @@ import (
 	"github.com/sluice-project/sluice/agent/parts/occupancy"
 	"github.com/sluice-project/sluice/agent/parts/payouts"
 	"github.com/sluice-project/sluice/agent/runner"
+	"github.com/sluice-project/sluice/agent/store"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/release"
@@ -45,6 +47,66 @@ func Command(a *command.App) *cobra.Command {
 	var power nodePowerFlags
 	var filling fillFlags
 	host, _ := os.Hostname()
+	// start makes new drivers each time, because an agent closes its own.
+	start := func(cmd *cobra.Command, conf agent.Config, log *slog.Logger) (err error) {
+		conf.Node, conf.Site, conf.Hall, conf.Rack = workload.NodeID(node), workload.SiteName(site), workload.HallName(hall), workload.RackName(rack)
+		conf.Log, conf.Version = log, release.Version()
+		if hotGPU < 0 || hotASIC < 0 {
+			return cli.Usagef("--hot-gpu and --hot-asic must be positive degrees Celsius, or 0 for no limit")
+		}
+		conf.HotGPU = temperatureLimit(hotGPU)
+		if cmd.Flags().Changed("hot-asic") {
+			conf.HotASIC = temperatureLimit(hotASIC)
+		}
+		if conf.PayoutKey != "" && conf.PayoutKey != payouts.NoPayoutKey {
+			if err := payout.CheckKey(conf.PayoutKey); err != nil {
+				return &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--payout-key: %w", err).Hint("%s", workload.NextOf(err))}
+			}
+		}
+		if err := validateGuestFlags(&conf.Guest, node); err != nil {
+			return err
+		}
+		if conf.NodePower, err = power.parse(); err != nil {
+			return err
+		}
+		if conf.Shares, err = device.ParseDivision(shares); err != nil {
+			return cli.Usagef("--gpu-shares: %v", err)
+		}
+		if err := filling.apply(&conf); err != nil {
+			return err
+		}
+		ports, err := ParsePorts(serialPorts)
+		if err != nil {
+			return err
+		}
+		conf.Drivers = HardwareDrivers(ports...)
+		if len(simulate) > 0 {
+			models, err := parseSimulatedModels(simulate)
+			if err != nil {
+				return err
+			}
+			conf.Drivers = append(conf.Drivers, sim.New(sim.Config{Name: node, Models: models, Startup: simStartup}))
+		}
+		where, err := readLocations(places)
+		if err != nil {
+			return err
+		}
+		network, err := startMinerDrivers(miners, reach, fleet.Config{Log: log, Places: where, Memory: agentSettingsStore(conf.DataDir)})
+		if err != nil {
+			return err
+		}
+		conf.Drivers = append(conf.Drivers, network...)
+		if conf.Address == "" {
+			conf.Address = setup.DefaultAddress(cmd.Context(), host, conf.Servers)
+			conf.Interface = interfaceOf(conf.Address)
+		}
+		conf.SessionChanged = setup.SessionRecorder(conf.DataDir)
+		conf.Node = ownNodeName(conf)
+		if secret != "" {
+			return runWithSecret(cmd.Context(), conf, token, nodesecret.File(secret))
+		}
+		return Run(cmd.Context(), conf, token)
+	}
 	cmd := &cobra.Command{
 		Use: "agent", Short: "Run the agent of one node", Args: cobra.NoArgs,
 		Long: "Run the agent of one node. It reports the node's devices and carries out the\n" +
@@ -58,63 +120,12 @@ func Command(a *command.App) *cobra.Command {
 				return err
 			}
 			command.SurviveHangup(cmd.Context(), log)
-			conf.Node, conf.Site, conf.Hall, conf.Rack = workload.NodeID(node), workload.SiteName(site), workload.HallName(hall), workload.RackName(rack)
-			conf.Log, conf.Version = log, release.Version()
-			if hotGPU < 0 || hotASIC < 0 {
-				return cli.Usagef("--hot-gpu and --hot-asic must be positive degrees Celsius, or 0 for no limit")
-			}
-			conf.HotGPU = temperatureLimit(hotGPU)
-			if cmd.Flags().Changed("hot-asic") {
-				conf.HotASIC = temperatureLimit(hotASIC)
-			}
-			if conf.PayoutKey != "" && conf.PayoutKey != payouts.NoPayoutKey {
-				if err := payout.CheckKey(conf.PayoutKey); err != nil {
-					return &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--payout-key: %w", err).Hint("%s", workload.NextOf(err))}
-				}
-			}
-			if err := validateGuestFlags(&conf.Guest, node); err != nil {
-				return err
-			}
-			if conf.NodePower, err = power.parse(); err != nil {
-				return err
-			}
-			if conf.Shares, err = device.ParseDivision(shares); err != nil {
-				return cli.Usagef("--gpu-shares: %v", err)
-			}
-			if err := filling.apply(&conf); err != nil {
-				return err
-			}
-			ports, err := ParsePorts(serialPorts)
-			if err != nil {
-				return err
-			}
-			conf.Drivers = HardwareDrivers(ports...)
-			if len(simulate) > 0 {
-				models, err := parseSimulatedModels(simulate)
-				if err != nil {
+			for {
+				if err := start(cmd, conf, log); !errors.Is(err, errJoinAgain) {
 					return err
 				}
-				conf.Drivers = append(conf.Drivers, sim.New(sim.Config{Name: node, Models: models, Startup: simStartup}))
+				token = "" // It was for the former cluster.
 			}
-			where, err := readLocations(places)
-			if err != nil {
-				return err
-			}
-			network, err := startMinerDrivers(miners, reach, fleet.Config{Log: log, Places: where, Memory: agentSettingsStore(conf.DataDir)})
-			if err != nil {
-				return err
-			}
-			conf.Drivers = append(conf.Drivers, network...)
-			if conf.Address == "" {
-				conf.Address = setup.DefaultAddress(cmd.Context(), host, conf.Servers)
-				conf.Interface = interfaceOf(conf.Address)
-			}
-			conf.SessionChanged = setup.SessionRecorder(conf.DataDir)
-			conf.Node = ownNodeName(conf)
-			if token, err = joinToken(cmd.Context(), conf, token, nodesecret.File(secret)); err != nil {
-				return err
-			}
-			return Run(cmd.Context(), conf, token)
 		},
 	}
 	f := cmd.Flags()
@@ -126,6 +137,7 @@ func Command(a *command.App) *cobra.Command {
 	// Manual pages must not name the machine that generated them.
 	f.Lookup("node").DefValue, f.Lookup("address").DefValue = "this machine", "this machine"
 	addDataDirFlag(cmd, &conf.DataDir)
+	addGPUStateFlag(cmd, &conf.GPUStateDir)
 	f.StringSliceVar(&conf.Servers, "servers", []string{"127.0.0.1:7070"}, "gRPC addresses of the scheduler's servers")
 	f.StringVar(&token, "join-token", "", `join token for the first start; "sluice node join" sets it for you`)
 	f.StringVar(&secret, "node-secret-file", "", "file with the servers' node secret, instead of a join token")
@@ -155,7 +167,7 @@ func Command(a *command.App) *cobra.Command {
 	logs.Add(f)
 	cmd.AddCommand(agentDevicesCommand(a), agentCheckCommand(a), agentImageCommand(a), agentClearCommand(a), agentYieldCommand(a), agentGiveBackCommand(a),
 		agentProbeCommand(a), agentCurtailCommand(a), agentReleaseCommand(a), agentLocateCommand(a), agentRebootCommand(a),
-		agentEmulateCommand(a), agentSteerCommand(a), agentPilotCommand(a), agentLendCommand(a))
+		agentEmulateCommand(a), agentSteerCommand(a), agentPilotCommand(a), agentLendCommand(a), agentReadyCommand(a))
 	return cmd
 }
 
@@ -169,14 +181,37 @@ func temperatureLimit(celsius int64) int64 {
 
 // Run enrols the node if it has no certificate, and runs its agent.
 func Run(ctx context.Context, conf agent.Config, token string) error {
+	return run(ctx, conf, token, "")
+}
+
+// enrol returns the node's certificate. That may wait for a server for any time.
+func enrol(ctx context.Context, conf agent.Config, token string, secret nodesecret.File) (*identity.Credential, error) {
+	defer restoreSettings(ctx, conf)()
+	token, err := joinToken(ctx, conf, token, secret)
+	if err != nil {
+		return nil, err
+	}
+	return enroll.Node(ctx, conf.Dialer().KnownServers(), token, string(conf.Node), identityDir(conf))
+}
+
+func run(ctx context.Context, conf agent.Config, token string, secret nodesecret.File) error {
 	dir, err := filepath.Abs(conf.DataDir) // Shims and workloads have other working directories.
 	if err != nil {
 		return err
 	}
 	conf.DataDir = dir
-	identityDir := filepath.Join(conf.DataDir, "identity")
-	cred, err := enroll.Node(ctx, conf.Dialer().KnownServers(), token, string(conf.Node), identityDir)
+	if conf.GPUStateDir != "" {
+		unlock, err := store.LockGPUState(ctx, conf.GPUStateDir, conf.Log)
+		if err != nil {
+			return err
+		}
+		defer unlock()
+	}
+	cred, err := enrol(ctx, conf, token, secret)
 	if err != nil {
+		for _, d := range conf.Drivers {
+			d.Close()
+		}
 		return err
 	}
 	if conf.SelfPath == "" {
@@ -207,7 +242,7 @@ func Run(ctx context.Context, conf agent.Config, token string) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return ag.Run(ctx) })
 	group.Go(func() error {
-		return enroll.Renew(ctx, cred, renewNow, conf.Dialer().KnownServers, string(conf.Node), identityDir, conf.Log)
+		return enroll.Renew(ctx, cred, renewNow, conf.Dialer().KnownServers, string(conf.Node), identityDir(conf), conf.Log)
 	})
 	err = group.Wait()
 	if errors.Is(err, context.Canceled) {

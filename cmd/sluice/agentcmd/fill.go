@@ -37,6 +37,8 @@ func (o *fillFlags) apply(conf *agent.Config) (err error) {
 	switch {
 	case o.owner == "" && o.node != "":
 		return cli.Usagef("--fill-node needs --fill kubernetes or --fill slurm")
+	case o.owner == "" && conf.GPUStateDir != "":
+		return cli.Usagef("--gpu-state-dir needs --fill: other nodes' workloads outlive the agent, so their data directory must too")
 	case o.owner == "":
 		return nil
 	case conf.Guest.Kind != "":

@@ -1,6 +1,7 @@
 package agentcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -46,6 +47,7 @@ func agentYieldCommand(a *command.App) *cobra.Command {
 		},
 	}
 	addDataDirFlag(cmd, &o.DataDir)
+	addGPUStateFlag(cmd, &o.GPUStateDir)
 	f := cmd.Flags()
 	f.StringSliceVar(&o.GPUs, "gpus", nil, "slots or UUIDs of the GPUs, such as 0,1; default: all")
 	command.DurationVar(f, &o.Claim.For, "for", time.Minute, "time that the work may take to open its GPUs")
@@ -58,6 +60,7 @@ func (o *yieldOptions) run(a *command.App, cmd *cobra.Command) (err error) {
 	if dir := a.Env("SLUICE_DATA_DIR"); dir != "" && !cmd.Flags().Changed("data-dir") {
 		o.DataDir = dir
 	}
+	o.GPUStateDir = cmp.Or(o.GPUStateDir, a.Env("SLUICE_GPU_STATE_DIR"))
 	if o.Claim.For <= 0 || o.limit <= 0 {
 		return cli.Usagef("--for and --within must be longer than 0s")
 	}

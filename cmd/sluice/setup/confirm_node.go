@@ -68,6 +68,8 @@ type sessionStatus struct {
 	Trouble string `json:"trouble,omitempty"` // It is empty while a leader has welcomed the node.
 	Next    string `json:"next,omitempty"`
 	Refused bool   `json:"refused,omitempty"`
+	// Admitted says that a leader has welcomed this process at some time.
+	Admitted bool `json:"admitted,omitempty"`
 }
 
 func bootID() string {
@@ -79,7 +81,7 @@ func bootID() string {
 func SessionRecorder(dataDir string) func(error) {
 	var last sessionStatus
 	return func(err error) {
-		status := sessionStatus{PID: os.Getpid(), Boot: bootID()}
+		status := sessionStatus{PID: os.Getpid(), Boot: bootID(), Admitted: err == nil || last.Admitted}
 		if err != nil {
 			cause := sessionCause(err)
 			status.Trouble, status.Next, status.Refused = cause.Error(), workload.NextOf(cause), !isTransient(cause)
@@ -105,17 +107,38 @@ func sessionCause(err error) error {
 	return err
 }
 
-func (m Machine) checkSession() (timeout time.Duration, err error) {
-	var status sessionStatus
-	data, err := os.ReadFile(filepath.Join(m.agentDir(), sessionFile))
+// IsRefusal reports whether a session has failed for more than an outage.
+func IsRefusal(err error) bool { return !isTransient(sessionCause(err)) }
+
+// readSession returns the status that a running agent has recorded.
+func readSession(dataDir string) (status sessionStatus, running bool) {
+	data, err := os.ReadFile(filepath.Join(dataDir, sessionFile))
 	if err == nil {
 		err = json.Unmarshal(data, &status)
 	}
 	if err == nil {
 		_, err = os.Stat(fmt.Sprintf("/proc/%d", status.PID))
 	}
+	return status, err == nil && status.Boot == bootID()
+}
+
+// CheckAdmitted returns an error unless a leader has welcomed the running agent, and no server has refused it since.
+// An outage does not count: Kubernetes replaces all unready pods of a DaemonSet at once.
+func CheckAdmitted(dataDir string) error {
+	status, running := readSession(dataDir)
 	switch {
-	case err != nil || status.Boot != bootID():
+	case !running:
+		return errors.New("the agent does not run, or has not joined a cluster yet; see its log")
+	case status.Refused || !status.Admitted:
+		return fmt.Errorf("no server admits the agent: %s", status.Trouble)
+	}
+	return nil
+}
+
+func (m Machine) checkSession() (timeout time.Duration, err error) {
+	status, running := readSession(m.agentDir())
+	switch {
+	case !running:
 		return silentTimeout, errNotWorking("its agent does not run, or gets no answer", "journalctl -u sluice-agent")
 	case status.Refused:
 		return refusedTimeout, errNotWorking(status.Trouble, status.Next)

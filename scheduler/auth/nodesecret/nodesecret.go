@@ -107,7 +107,7 @@ func (f File) AwaitToken(ctx context.Context, servers []string, node string, log
 	}
 	for {
 		for _, server := range servers {
-			token, err := f.fetch(ctx, Address(server), node)
+			token, err := f.Token(ctx, server, node)
 			if err == nil {
 				return token, nil
 			}
@@ -119,6 +119,11 @@ func (f File) AwaitToken(ctx context.Context, servers []string, node string, log
 		case <-time.After(retryPause):
 		}
 	}
+}
+
+// Token asks the server with a gRPC address once. An answer proves that the server has the secret.
+func (f File) Token(ctx context.Context, server, node string) (string, error) {
+	return f.fetch(ctx, Address(server), node)
 }
 
 func (f File) fetch(ctx context.Context, address, node string) (string, error) {
