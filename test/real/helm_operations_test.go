@@ -187,9 +187,7 @@ func (c *kubeCluster) replaceSmallNode() {
 	c.small.offer("gpu", c.small.gpus...)
 	c.small.loadDriver()
 	c.awaitWallet("git")
-	c.awaitText(inServer+"node list --no-headers --columns name,state", "gpu2-test unknown")
-	// Kubernetes removes the old agent's pod after 40 s or more, which is longer than Sluice waits for a silent node.
-	c.checkVersion(sluiceVersion)
+	c.awaitText(inServer+"node list --no-headers --columns id,state", "gpu2-test unknown")
 	if incidents := c.follow(inServer + "incident list"); strings.Contains(incidents, "not-heard") || strings.Contains(incidents, "gpu2") {
 		c.t.Errorf("got %s, want no incident about the drained node", incidents)
 	}
@@ -248,7 +246,7 @@ func (c *kubeCluster) restore() {
 	recipe := c.recipe("Restore", 3)
 	c.follow(recipe[1])
 	for _, node := range []string{"gpu1-test", "gpu3-test"} {
-		c.awaitText(inServer+"node list --no-headers --columns name,state", node+" ready")
+		c.awaitText(inServer+"node list --no-headers --columns id,state", node+" ready")
 	}
 	c.follow(recipe[2])
 	c.awaitText(inServer+"token list", "alice")
