@@ -35,7 +35,10 @@ func TestHelmAfterTheFirstDay(t *testing.T) {
 	c.step("the release's installation", func() { c.installRelease(program) })
 	c.step("the upgrade", c.upgradeChart)
 	c.step("a new wallet and its rollback", c.changeWallet)
-	c.step("a rollback to the release, and the upgrade for good", c.rollBackAndFinalise)
+	c.step("a rollback to the release", c.rollBackToRelease)
+	c.step("a finalised upgrade", c.upgradeAndFinalise)
+	c.step("the way back from it", c.rollBackFinalised)
+	c.step("the upgrade for good", c.upgradeAndFinalise)
 	c.step("values from Git", c.moveToGit)
 	c.step("Prometheus", c.monitor)
 	c.step("a new node", c.replaceSmallNode)
@@ -121,7 +124,7 @@ func (c *kubeCluster) changeWallet() {
 		}
 		c.awaitWallet(address)
 	}
-	c.follow(c.recipe("Roll back", 1)[0])
+	c.follow(c.recipe("Roll back", 2)[0])
 	c.awaitWallet("treasury")
 
 	c.write("policy.yaml", "{kind: Site, name: main, zone: UTC, power: {cap: 20kW}, tariff: absent}")
@@ -130,18 +133,27 @@ func (c *kubeCluster) changeWallet() {
 	c.awaitText(inServer+"policy get wallet -o yaml", "treasury")
 }
 
-// rollBackAndFinalise goes back to a revision without `policy`, so the new wallet stays.
-func (c *kubeCluster) rollBackAndFinalise() {
-	c.follow(c.recipe("Roll back", 1)[0] + " 1")
+// rollBackToRelease goes back to a revision without `policy`, so the new wallet stays.
+func (c *kubeCluster) rollBackToRelease() {
+	c.follow(c.recipe("Roll back", 2)[0] + " 1")
 	c.checkVersion(chartReleaseVersion)
 	c.awaitWallet("treasury")
+}
 
+func (c *kubeCluster) upgradeAndFinalise() {
 	upgrade := c.recipe("Upgrade", 2)
 	c.follow(upgrade[0])
 	c.checkVersion(sluiceVersion)
 	if said := c.follow(upgrade[1]); !strings.Contains(said, "to roll back, restore the backup") {
 		c.t.Errorf("got %q, want a raised version and its backup", said)
 	}
+	c.awaitWallet("treasury")
+}
+
+func (c *kubeCluster) rollBackFinalised() {
+	c.follow(strings.Replace(c.recipe("Roll back", 2)[1], "REVISION", "1", 1))
+	c.checkVersion(chartReleaseVersion)
+	c.thaw()
 	c.awaitWallet("treasury")
 }
 
@@ -243,15 +255,18 @@ func (c *kubeCluster) restoreEmptiedVolume() {
 }
 
 func (c *kubeCluster) restore() {
-	recipe := c.recipe("Restore", 3)
-	c.follow(recipe[1])
-	for _, node := range []string{"gpu1-test", "gpu3-test"} {
-		c.awaitText(inServer+"node list --no-headers --columns id,state", node+" ready")
-	}
-	c.follow(recipe[2])
+	c.follow(c.recipe("Restore", 3)[1])
+	c.thaw()
 	c.awaitText(inServer+"token list", "alice")
 	c.follow(inServer + "ledger verify")
 	c.awaitMiningInServer()
+}
+
+func (c *kubeCluster) thaw() {
+	for _, n := range c.nodes() {
+		c.awaitText(inServer+"node list --no-headers --columns id,state", strings.ReplaceAll(n.name, ".", "-")+" ready")
+	}
+	c.follow(c.recipe("Restore", 3)[2])
 }
 
 // awaitMiningInServer waits until the server knows of the miners beside both pods.
