@@ -22,7 +22,10 @@ import (
 	"github.com/sluice-project/sluice/agent/device/health"
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/guest"
+	"github.com/sluice-project/sluice/agent/parts/part"
+	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -210,6 +213,34 @@ func TestGuestThatObeysIsNotFenced(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The guest's pods work on the first GPU.
+func TestAHotGPUEndsALoanOnlyIfAPodWorksOnIt(t *testing.T) {
+	t.Parallel()
+	n := newLentNode(t, buildNVML(t))
+	n.lend(2*time.Minute, &fakePod{id: "a"})
+	heat := func(first, second string) {
+		n.g.with(func() {
+			n.g.nvml.Set(nil, nvmlfake.New("GPU-a", 0).With("pids", n.g.listed, "temperature", first),
+				nvmlfake.New("GPU-b", 1).With("temperature", second))
+		})
+	}
+	heat("61", "99")
+	var phases []reconcile.RunPhase
+	wait.Until(t, "the unused GPU is cut off", func() bool {
+		cut, _ := part.Read(t.Context(), n.agent, func() bool {
+			phases = nil
+			for _, run := range n.agent.State().Runs {
+				phases = append(phases, run.Phase)
+			}
+			return n.agent.record.Ladder["GPU-b"].Cools()
+		})
+		return cut
+	})
+	expect.Equal(t, "the loan beside a hot, unused GPU", phases, []reconcile.RunPhase{reconcile.RunRunning})
+	heat("99", "99")
+	expect.Equal(t, "the loan's end", n.l.await("stopped", "n1/0", loanEpoch).Note, "n1/0 is cut off: too hot")
 }
 
 // An agent that gets its guest leaves a busy node open, and closes it for its own work once it is empty.

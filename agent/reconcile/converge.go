@@ -128,7 +128,7 @@ func (s *step) isUrgent(run Run) bool {
 	if run.Train == nil {
 		return false
 	}
-	tooHot := slices.ContainsFunc(run.Devices, func(d workload.DeviceID) bool { return s.cut[d] })
+	tooHot := slices.ContainsFunc(run.Devices, func(d workload.DeviceID) bool { return s.cuts(run, d) })
 	return tooHot || (s.Plan != nil && slices.Contains(s.Plan.Urgent, workload.AttemptID{Job: run.Train.Job, Attempt: run.Train.Attempt}))
 }
 

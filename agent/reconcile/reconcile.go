@@ -140,6 +140,7 @@ type State struct {
 	defied    map[workload.DeviceID]workload.BoardWatts // what is drawn against orders, see Measured; never edited
 	waits     map[workload.DeviceID]wait
 	cut       map[workload.DeviceID]bool    // must do nothing; see CutOff
+	harmless  []workload.DeviceID           // see CutOff
 	givenBack []workload.DeviceID           // These must do nothing either.
 	yielded   map[workload.DeviceID]yielded // These must not mine.
 	cleaning  map[workload.DeviceID]bool    // Nothing starts on these.

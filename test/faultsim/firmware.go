@@ -171,7 +171,7 @@ func (m *machine) addDetails(s *workload.Sample) {
 	switch {
 	case order == nil && m.kind == workload.ASIC:
 		s.MilliC = 0 // The sensors sit on the boards.
-	case m.hot && s.Hashrate > 0:
+	case m.baked, m.hot && s.Hashrate > 0:
 		s.MilliC = 108_000
 	default:
 		s.MilliC = 65_000

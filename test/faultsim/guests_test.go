@@ -110,3 +110,27 @@ func TestADrainCordonsABusyLoanAndKeepsIt(t *testing.T) {
 		t.Errorf("got the loans %v, want the same two as before: %v", got, loans)
 	}
 }
+
+func TestAHotGPUEndsALoanOnlyIfTheGuestWorksOnIt(t *testing.T) {
+	s, guest := newLent(t, 2, 2)
+	s.playFor(time.Minute)
+	loans, gpu := s.serving(guest), s.nodes[0].machines[1]
+	s.nodes[0].supervised = true
+	wantSameLoans := func(when string) {
+		t.Helper()
+		s.playFor(time.Minute)
+		s.wantLent(guest, "n1", "n2")
+		if got := s.serving(guest); !slices.Equal(got, loans) || gpu.device.Health != workload.InQuarantine {
+			t.Fatalf("%s: got the loans %v and a GPU that is %s, want %v and a quarantine", when, got, gpu.device.Health, loans)
+		}
+	}
+	gpu.baked, gpu.spare = true, true
+	wantSameLoans("hot and unused")
+	gpu.baked = false
+	wantSameLoans("cooled")
+	gpu.spare = false
+	wantSameLoans("used after it has cooled")
+	gpu.baked = true
+	s.playFor(time.Minute)
+	s.wantLent(guest, "n2")
+}

@@ -84,7 +84,9 @@ type machine struct {
 	// namesMode says that it reports a low mode by its name, and not by its rate.
 	namesMode bool
 	// A hot one lacks cooling, and an unheard one works on without answering its agent.
-	hot, unheard     bool
+	hot, unheard bool
+	// A baked one is hot without any work of its own. The guest that has borrowed a spare one runs nothing on it.
+	baked, spare     bool
 	rented           bool          // Somebody else uses it.
 	allocated        float64       // Its owner's work draws so many watts.
 	cleanup, cleanAt time.Duration // The driver needs this long to free a job's memory, and is done then.

@@ -22,6 +22,7 @@ func (n *node) supervise(report nodeReport) []workload.Sample {
 	inputs, found := make([]supervise.Input, len(n.machines)), map[workload.DeviceID]reconcile.Machine{}
 	for i, m := range n.machines {
 		inputs[i] = supervise.Input{Device: m.asDriven(), Sample: report.samples[i], Silent: m.silent(), Outside: m.outside()}
+		inputs[i].Idle = m.spare || !m.busy()
 		if m.firmware != nil {
 			found[m.device.ID] = reconcile.Machine{Address: m.device.UUID, Asleep: m.firmware.asleep && !m.firmware.lulled, Watts: workload.BoardWatts(m.most())}
 		}

@@ -137,6 +137,9 @@ func (s *Supervisor) enforceCuts(round *Round) {
 	for id, w := range s.watches { // The lists are sorted below.
 		if s.isCut(w) {
 			next.Devices = append(next.Devices, id)
+			if w.idle || !w.heat.cut { // A GPU that has cooled stays cut off for some minutes more.
+				next.Harmless = append(next.Harmless, id)
+			}
 		}
 		if w.heat.paused {
 			next.Mining = append(next.Mining, id)
@@ -144,7 +147,9 @@ func (s *Supervisor) enforceCuts(round *Round) {
 	}
 	slices.Sort(next.Devices)
 	slices.Sort(next.Mining)
-	if !slices.Equal(next.Devices, s.cutOff.Devices) || !slices.Equal(next.Mining, s.cutOff.Mining) {
+	slices.Sort(next.Harmless)
+	last := s.cutOff
+	if !slices.Equal(next.Devices, last.Devices) || !slices.Equal(next.Mining, last.Mining) || !slices.Equal(next.Harmless, last.Harmless) {
 		s.cutOff = next
 		round.Events = append(round.Events, next)
 	}

@@ -57,6 +57,8 @@ type Input struct {
 	Baseline int64
 	// Busy says that a process besides the device's own run uses the hardware.
 	Busy bool
+	// Idle says that the driver lists no process at work on the device, although a loan may hold it.
+	Idle bool
 	// CanReset and CanTest say that the node carries out such Repairs.
 	CanReset, CanTest bool
 }
@@ -97,6 +99,7 @@ type watch struct {
 	order workload.Assignment
 	run   reconcile.Run // It is zero while nothing runs.
 	heat  heat
+	idle  bool // See Input.Idle.
 
 	sampled  bool             // An earlier round had this device.
 	previous workload.Sample  // This is the result of that round.
@@ -127,7 +130,7 @@ func (s *Supervisor) Observe(now reconcile.Now, state *reconcile.State, inputs [
 		s.release(&round, w, in, now)
 		hot := s.checkHeat(w, in, now, state.Boot)
 		s.advanceLadder(&round, w, in, now, state.Boot)
-		w.outside = in.Outside
+		w.outside, w.idle = in.Outside, in.Idle
 		sample := s.judge(w, in, now.Boot, state.AwakeAsFound(in.Device.ID))
 		sample.Hot = s.coolAfterStop(w, now, state.Boot) || hot
 		s.recordFault(w, in, now)

@@ -100,6 +100,12 @@ func (oc *Tracker) HasForeign(id workload.DeviceID) bool { return oc.foreign[id]
 // PIDsOn returns the processes that the last sample has seen at work on a device.
 func (oc *Tracker) PIDsOn(id workload.DeviceID) []int { return vacancy.PIDs(oc.tenants[id].working) }
 
+// Idle reports whether the driver's last list of a device's processes had none at work.
+func (oc *Tracker) Idle(id workload.DeviceID) bool {
+	seen, listed := oc.tenants[id]
+	return listed && len(seen.working) == 0
+}
+
 // Busy reports whether anything uses a device.
 func (oc *Tracker) Busy(id workload.DeviceID) bool {
 	for _, run := range oc.State().Runs {

@@ -29,7 +29,10 @@ type Needs struct {
 		DropBenchmarks(workload.Device)
 		Stats(workload.DeviceID) (mining.Stats, bool)
 	}
-	Occupancy interface{ Busy(workload.DeviceID) bool }
+	Occupancy interface {
+		Busy(workload.DeviceID) bool
+		Idle(workload.DeviceID) bool
+	}
 	Telemetry interface {
 		RepeatLost(s workload.Sample, driverRate int64, now time.Duration) workload.Sample
 	}
@@ -64,7 +67,7 @@ func (sv *Manager) Supervise(fresh []workload.Sample, silent []bool) []workload.
 			continue
 		}
 		in := sv.supervisorInput(d)
-		in.Sample, in.Silent = s, silent[i]
+		in.Sample, in.Silent, in.Idle = s, silent[i], sv.Occupancy.Idle(d.ID)
 		if stats, ok := sv.Miners.Stats(d.ID); ok && orders[d.ID] != nil {
 			in.Stats, in.Baseline = &stats, sv.Miners.Baseline(d, *orders[d.ID])
 		}
