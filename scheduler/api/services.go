@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -79,7 +80,7 @@ func (o *operator) applyService(ctx context.Context, v *state.View, spec workloa
 	old := v.Services[spec.ID()]
 	keepsFailure, failed := keepsFailedUpdate(v, old, scales || old.ChangesOnlyNumbers(spec))
 	m := &sluicev1.ApplyServiceResponse{Outcome: serviceOutcome(old, spec, req.GetDocument(), keepsFailure),
-		Warnings: slices.Concat(warnings(v, job), admitted.Warnings, whole, failed, o.warnOfReplicaStops(ctx, v, spec))}
+		Warnings: slices.Concat(warnings(v, job), admitted.Warnings, whole, failed, o.warnOfReplicaStops(ctx, v, spec), warnOfLoan(spec))}
 	if req.GetDryRun() {
 		m.Service = &sluicev1.Service{Name: job.Name, Tenant: string(job.Default().Tenant)}
 		return m, nil
@@ -94,6 +95,17 @@ func (o *operator) applyService(ctx context.Context, v *state.View, spec workloa
 		m.Service = o.service(rights(ctx, v), v, svc)
 	}
 	return m, nil
+}
+
+// warnOfLoan says what a service that lends nodes can cost.
+func warnOfLoan(spec workload.ServiceSpec) []string {
+	if spec.Lend == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("lending whole nodes is deprecated, and keeps working: a mining node may be hidden from %s, "+
+		"whose work then waits or preempts other work; one small job stops all miners of its node; and the end of a loan "+
+		"evicts all work there. To mine on idle GPUs without these costs, start the agents with --fill %[1]s: docs/fleet/filling.md",
+		spec.Lend.To)}
 }
 
 func serviceOutcome(old state.Service, spec workload.ServiceSpec, document string, keepsFailure bool) string {

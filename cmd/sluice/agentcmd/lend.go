@@ -19,7 +19,7 @@ import (
 
 // addGuestFlags registers the flags that name the guest: the Kubernetes or Slurm that may borrow this node.
 func addGuestFlags(f *pflag.FlagSet, c *guest.Config) {
-	f.StringVar((*string)(&c.Kind), "guest", "", "scheduler to which a Service may lend this node: kubernetes or slurm")
+	f.StringVar((*string)(&c.Kind), "guest", "", "scheduler to which a Service may lend this node: kubernetes or slurm; deprecated in favour of --fill")
 	f.StringVar(&c.Node, "guest-node", "", "name of this node in Kubernetes or Slurm; default: the value of --node")
 	f.StringVar(&c.File, "guest-config", "", "path of the kubeconfig (required for Kubernetes) or of slurm.conf")
 }

@@ -21,7 +21,8 @@ func applyCommand(a *command.App) *cobra.Command {
 		Use:   "apply FILE",
 		Short: "Create or update a service from a file (- for standard input)",
 		Long: "Add or change a service. A change of replicas or job.value keeps the running replicas.\n" +
-			"Any other change starts one new replica. If that stays ready, the others are replaced one at a time.",
+			"Any other change starts one new replica. If that stays ready, the others are replaced one at a time.\n" +
+			"The key lend is deprecated. To mine beside Kubernetes or Slurm, use sluice agent --fill.",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if file != "" {
 				return command.Arguments()(cmd, args)

@@ -17,7 +17,7 @@ type serviceDoc struct {
 	Job      serviceJob       `doc:"job,,required,one replica, with the keys of a Job"`
 	Replicas *serviceReplicas `doc:"replicas,,one replica,the number of replicas"`
 	Serve    *serviceServe    `doc:"serve,,lend is required,the replica's HTTP server"`
-	Lend     *serviceLend     `doc:"lend,,serve is required,the scheduler to which each replica lends its node"`
+	Lend     *serviceLend     `doc:"lend,,serve is required,the scheduler to which each replica lends its node; deprecated in favour of filling"`
 }
 
 type serviceJob struct {
