@@ -1,5 +1,7 @@
 package workload
 
+import "strings"
+
 // DeviceKind tells general silicon from single-purpose silicon.
 type DeviceKind string
 
@@ -131,6 +133,15 @@ type Seat struct {
 	Rack    RackName `json:"rack,omitempty"`
 	Place   string   `json:"place,omitempty"` // within the rack, as people write it
 }
+
+// OnlyPartitioned reports whether nothing but its MIG instances keeps work off a GPU. Its agent calls it failing, so
+// that no server gives it work, but it has no fault.
+func (d Device) OnlyPartitioned() bool {
+	return d.Health == Failing && d.Code == "mig" && d.HasInstances()
+}
+
+// IsInstance reports whether a device is a MIG instance.
+func (d Device) IsInstance() bool { return strings.HasPrefix(d.UUID, "MIG-") }
 
 // HasInstances reports whether MIG instances work in the GPU's place, whatever the agent's version.
 func (d Device) HasInstances() bool { return d.Partitioned || releasedPartitioned(d.Note) }

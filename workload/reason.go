@@ -31,6 +31,7 @@ const (
 	CodeOffer       Code = "OFFER"         // an offer pays more for the power left undrawn
 	CodePeak        Code = "PEAK"          // a new highest draw would cost more than it earns
 	CodeUnhealthy   Code = "UNHEALTHY"     // the driver reports a fault
+	CodePartitioned Code = "PARTITIONED"   // its MIG instances work in its place
 	CodeForeign     Code = "FOREIGN"       // a process that is not ours uses the device
 	CodeWatched     Code = "WATCHED"       // the ASIC gets no orders
 	CodeHosted      Code = "HOSTED"        // the machine belongs to a customer

@@ -357,8 +357,9 @@ var words = map[Code]wording{
 		"The device has a fault: {note}.",
 		"The device has a fault.",
 	}},
-	CodeHosted:  {lead: []string{"The machine belongs to {tenant}, and works under that contract.", "The machine belongs to a customer."}},
-	CodeWatched: {lead: []string{"Sluice only watches the machine: {note}.", "Sluice only watches the machine."}},
+	CodePartitioned: {lead: []string{"The GPU is divided into MIG instances, which work in its place."}},
+	CodeHosted:      {lead: []string{"The machine belongs to {tenant}, and works under that contract.", "The machine belongs to a customer."}},
+	CodeWatched:     {lead: []string{"Sluice only watches the machine: {note}.", "Sluice only watches the machine."}},
 	CodeForeign: {lead: []string{
 		"Its node belongs to {guest}, and miners stay away: {by}.",
 		"Its node belongs to {guest}, and Sluice only mines there.",

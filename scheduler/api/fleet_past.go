@@ -115,7 +115,8 @@ func couldTrain(iv *ledger.Interval) bool {
 		switch iv.Reason.Code {
 		case workload.CodeForeign:
 			return iv.Reason.Text(workload.FigGuest) != "" // The owner of a filled node can use it.
-		case workload.CodeOverride, workload.CodeUnhealthy, workload.CodeSilent, workload.CodeNoProfile, workload.CodeStartFailed:
+		case workload.CodeOverride, workload.CodeUnhealthy, workload.CodePartitioned, workload.CodeSilent, workload.CodeNoProfile,
+			workload.CodeStartFailed:
 			return false
 		}
 		return true

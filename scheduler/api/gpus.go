@@ -82,6 +82,9 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 	g.Address, g.Mac, g.Place, g.Pool, g.BoardWatts = d.Seat.Address, d.Seat.MAC, d.Seat.Place, s.Pool, int64(s.Watts)
 	g.Verdict, g.Hot = string(f.Verdict(&d, s)), s.Hot || (d.Code == workload.FaultHot && d.Health == workload.InQuarantine)
 	g.Owner = string(d.Owner())
+	if d.OnlyPartitioned() {
+		g.Health = string(workload.Healthy)
+	}
 	addPools(g, &d)
 	g.Card = wire.CardToProto(d.Card)
 	g.Cooling = gpuCooling(s.Vitals)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -41,6 +42,15 @@ func TestPartsOfAGPU(t *testing.T) {
 		append(s.agentArgs("n01"), "--gpu-shares", "4,GPU-c=1")...)
 	s.says("gpu:v1001of4:4", "sinfo", "-h", "-o", "%G")
 
+	s.h.step(t, "the divided card is healthy", func(t *testing.T) {
+		poll(t, time.Minute, "its reason says so", func() (bool, string) {
+			list, err := s.servers[0].ListGpus(brief(t, 5*time.Second), &sluicev1.ListGpusRequest{})
+			isRight := func(g *sluicev1.Gpu) bool {
+				return g.Uuid == "GPU-b" && g.Health == "healthy" && g.Reason == "PARTITIONED"
+			}
+			return slices.ContainsFunc(list.GetGpus(), isRight), fmt.Sprint(list, err)
+		})
+	})
 	s.h.step(t, "the examples", func(t *testing.T) {
 		out := runPage(t, "jobs/notebooks-and-gpu-sharing.md", s.work, s.environ(s.path+":"+filepath.Dir(s.h.exe)))
 		if !regexp.MustCompile(`(?s)4160749568 bytes of GPU-a\n.*\n(GPU-a|MIG-GPU-b-\d)\n.*MIG-GPU-b-\d\n.*MIG-GPU-b-\d\n`).MatchString(out) {

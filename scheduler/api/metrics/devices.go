@@ -90,7 +90,7 @@ var deviceMetrics = []deviceSeries{
 	{name: "sluice_device_nvlinks_up", kind: "gauge", help: "NVLinks that are up.", value: vitalReader(1, func(v *workload.Vitals) int64 { return v.Links })},
 	{name: "sluice_device_fault", kind: "gauge", help: "1, with the health and the fault of a device that is not healthy.", labels: func(line []byte, d *sampledDevice) []byte {
 		return appendLabel(appendLabel(line, "health", string(d.Health)), "code", d.Code)
-	}, value: func(d *sampledDevice) (float64, bool) { return 1, d.Health != workload.Healthy }},
+	}, value: func(d *sampledDevice) (float64, bool) { return 1, d.Health != workload.Healthy && !d.OnlyPartitioned() }},
 }
 
 // vitalReader returns a function that reads one of a GPU's health measurements and divides it by divisor.

@@ -165,6 +165,8 @@ func (as *excluded) unfit(d state.Device, menus *menus) (workload.Reason, bool) 
 	case d.LacksOwnersPool(as.Policy.Set) && d.Kind == workload.ASIC:
 		missing := "a signed Pool of its owner " + string(d.Owner()) + ", which the payout key requires"
 		return workload.Why(workload.CodeNoProfile, workload.FigMissing.Of(missing)), true
+	case d.Filled() && d.IsInstance() && as.lacksProfile(&d, menus): // The card's parts: true would only admit jobs.
+		return workload.Why(workload.CodeNoProfile, workload.FigModel.Of(string(d.Model))), true
 	case as.lacksProfile(&d, menus):
 		return whyNoProfile(as.Policy.Set, d.Model), true
 	case d.NotBefore > as.Wall && d.Assigned.Kind == workload.Parked:
@@ -192,6 +194,9 @@ func whyNoWork(policy *config.Set, model workload.ModelName) workload.Reason {
 
 // unhealthy names what is wrong with a device.
 func unhealthy(d state.Device) workload.Reason {
+	if d.OnlyPartitioned() {
+		return workload.Why(workload.CodePartitioned)
+	}
 	if d.Code == "" {
 		return workload.Why(workload.CodeUnhealthy, workload.FigNote.Of(d.Note))
 	}

@@ -59,3 +59,14 @@ func TestAnInstanceWithItsOwnProfileNeedsNoNaming(t *testing.T) {
 	d := state.Device{Device: device("n", 0, "A30 MIG 1g.6gb")}
 	expect.Equal(t, "allowed", mayHave(w.docs, &workload.Gang{GPUs: 1}, &d), true)
 }
+
+func TestADividedCardIsNotUnhealthy(t *testing.T) {
+	w := newWorld(t)
+	w.node("n1", "north", "g1", 2)
+	for id, code := range map[workload.DeviceID]string{"n1/0": "mig", "n1/1": "ecc"} {
+		w.patchDevice(id, func(d *state.Device) { d.Health, d.Code, d.Partitioned = workload.Failing, code, true })
+	}
+	w.run()
+	expect.Equal(t, "a divided card", w.s.Devices.At("n1/0").Reason.Code, workload.CodePartitioned)
+	expect.Equal(t, "one with a fault", w.s.Devices.At("n1/1").Reason.Code, workload.CodeUnhealthy)
+}

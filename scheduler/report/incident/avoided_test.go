@@ -70,6 +70,12 @@ func TestIncidentsNameTheCause(t *testing.T) {
 				d.Failures, d.Failed = 3, &state.Failure{Quit: workload.Quit{Miner: "trex"}, Kind: state.EventExited}
 			}, 1)
 		}, "crash-loop/n1/trex: Miner trex keeps failing with kawpow on n1: bad flag; 1 device does other work"},
+		"a free MIG instance of a filled node": {func(f *Facts) {
+			edit(*f, parked, 0)
+			edit(*f, func(d *state.Device) {
+				d.UUID, d.Fill.Owner, d.Reason.Code = "MIG-a", workload.GuestKubernetes, workload.CodeNoProfile
+			}, 0)
+		}, ""},
 		"an unknown ASIC": {func(f *Facts) {
 			sampled(f, workload.Sample{Hashrate: 104e15})
 			edit(*f, parked, 0)

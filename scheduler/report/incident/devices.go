@@ -129,7 +129,7 @@ func (l *list) fault(d state.Device) fault {
 		return l.loop(d, f)
 	case d.Health == workload.InQuarantine:
 		f.kind, f.next, f.step = Quarantined, "repair it, then release it", nextstep.ReleaseDevice.On(string(d.ID))
-	case d.Code == "mig" && d.HasInstances(): // its instances work in its place
+	case d.OnlyPartitioned():
 		return fault{}
 	case d.Health == workload.Failing:
 		f.kind, f.next = Failing, "check the device and its node"
