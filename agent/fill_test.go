@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -52,7 +54,21 @@ type filledNode struct {
 }
 
 func newFilledNode(t *testing.T) *filledNode {
-	n, source := &filledNode{rentedNode: newRentedNode(t)}, make(handSource, 1)
+	n := &filledNode{rentedNode: newRentedNode(t)}
+	n.config.GPUStateDir = t.TempDir()
+	n.start(t)
+	n.connected(1)
+	plan := []workload.Assignment{minerOf(0, 5), minerOf(1, 5)}
+	plan[0].Mine.PowerCap, plan[1].Mine.PowerCap = 200, 200
+	n.send(private, nil, plan...)
+	expect.Equal(t, "before a report", n.agent.occupancy.UsedByOthers()["n1/0"].By, "an unknown allocation")
+	n.host.Report(fill.Allocation{Began: time.Now()})
+	n.miners = [2]int{int(n.await("started", "n1/0", 5).PID), int(n.await("started", "n1/1", 5).PID)}
+	return n
+}
+
+func (n *filledNode) start(t *testing.T) {
+	source := make(handSource, 1)
 	n.driver = &watchedDriver{Driver: n.newDriver().(*nvml.Driver)}
 	n.config.Drivers, n.config.Fill = []device.Driver{n.driver}, fill.Config{Owner: workload.GuestKubernetes, Source: source}
 	var err error
@@ -67,14 +83,12 @@ func newFilledNode(t *testing.T) *filledNode {
 	})
 	t.Cleanup(n.stop)
 	n.host = <-source
-	n.connected(1)
-	plan := []workload.Assignment{minerOf(0, 5), minerOf(1, 5)}
-	plan[0].Mine.PowerCap, plan[1].Mine.PowerCap = 200, 200
-	n.send(private, nil, plan...)
-	expect.Equal(t, "before a report", n.agent.occupancy.UsedByOthers()["n1/0"].By, "an unknown allocation")
-	n.host.Report(fill.Allocation{Began: time.Now()})
-	n.miners = [2]int{int(n.await("started", "n1/0", 5).PID), int(n.await("started", "n1/1", 5).PID)}
-	return n
+}
+
+// stateFiles lists the directory that outlives the agent's pod.
+func (n *filledNode) stateFiles() string {
+	entries, _ := os.ReadDir(n.config.GPUStateDir)
+	return fmt.Sprint(entries)
 }
 
 // state says whether the first miners live, and gives the GPUs' limits.
@@ -110,6 +124,45 @@ func TestAHookClearsOnlyItsGPU(t *testing.T) {
 	n.awaitState("false true 200000 200000")
 	n.stop()
 	expect.Equal(t, "after the agent", n.state(), "false false 320000 320000")
+	expect.Equal(t, "the files that it leaves", n.stateFiles(), "[]")
+}
+
+func TestANewPodRestoresWhatAKilledAgentHasLeft(t *testing.T) {
+	t.Parallel()
+	n, left := newFilledNode(t), filepath.Join(t.TempDir(), "left")
+	expect.NoError(t, os.CopyFS(left, os.DirFS(n.config.GPUStateDir)))
+	n.stop()
+	n.script.SetLimit("GPU-a", "200000")
+	n.script.SetLimit("GPU-b", "200000")
+	expect.NoError(t, os.WriteFile(filepath.Join(left, "clocks.json"), []byte(`{"GPU-b": {"run": "m1", "locked": true}}`), 0o600))
+	n.config.DataDir, n.config.GPUStateDir = t.TempDir(), left
+	n.start(t)
+	expect.NoError(t, n.host.Yield(t.Context(), fill.Work{Name: "pod a/chat", GPUs: []string{"GPU-a"}}))
+	expect.Equal(t, "the limit of a pod that asks at once", n.script.Limit("GPU-a"), "320000")
+	n.awaitState("false false 320000 320000")
+	wait.Until(t, "the clocks are restored too", func() (bool, string) { return n.stateFiles() == "[]", n.stateFiles() })
+}
+
+func TestAFaultOutlivesThePodUntilAPersonReleasesTheGPU(t *testing.T) {
+	t.Parallel()
+	n := newFilledNode(t)
+	step := func(events ...health.Event) string {
+		code, _ := part.Read(t.Context(), n.agent, func() string {
+			for _, e := range events {
+				n.agent.supervision.Step("n1/0", "GPU-a", e)
+			}
+			return n.agent.record.Ladder["GPU-a"].Code
+		})
+		return code
+	}
+	step(health.Told{Code: "xid-48", Action: health.Service})
+	n.stop()
+	n.config.DataDir = t.TempDir()
+	n.start(t)
+	expect.Equal(t, "the fault in a new pod", step(), "xid-48")
+	step(health.Released{}, health.Released{}) // The second release ends the probation.
+	n.stop()
+	expect.Equal(t, "the files after a release", n.stateFiles(), "[]")
 }
 
 func TestTheDriverIsReleasedAfterItsMiners(t *testing.T) {

@@ -38,6 +38,7 @@ type node struct {
 // Access implements device.Accessor.
 func (d *Driver) Access(ctx context.Context, uuids []string) (device.Access, error) {
 	var a device.Access
+	_ = d.host().mirrorNodes() // ensure reports a node that is still missing.
 	for _, uuid := range uuids {
 		own, err := d.prepareNodes(ctx, uuid)
 		if err != nil {
@@ -83,10 +84,6 @@ func (d *Driver) root() devfs.Root { return d.host().devfs() }
 // the device's own. CUDA would make them by itself through a setuid program, but no workload may run one.
 func (d *Driver) prepareNodes(ctx context.Context, uuid string) (own []string, err error) {
 	root := d.root()
-	if err := d.host().mirrorNodes(); err != nil && !exists(root.UnifiedMemory()) {
-		return nil, workload.Errorf(workload.Unavailable, "cannot copy the driver's device nodes: %s", workload.OneLine(err.Error(), 200)).
-			Hint("run the agent as root, or in a privileged container")
-	}
 	if !exists(root.Control()) {
 		return nil, nil // This library reaches its GPUs in another way, as under WSL.
 	}
@@ -145,6 +142,10 @@ func (d *Driver) ensure(ctx context.Context, n node) error {
 	if exists(n.path) {
 		return nil
 	}
+	if err := d.host().mirrorNodes(); err != nil {
+		return workload.Errorf(workload.Unavailable, "CUDA needs %s, and the driver's own nodes cannot be copied: %s", n.path,
+			workload.OneLine(err.Error(), 200)).Hint("run the agent as root, or in a privileged container")
+	}
 	why := "nvidia-modprobe did not make it"
 	if err != nil {
 		why += " (" + err.Error() + ")"
@@ -166,6 +167,7 @@ func (d *Driver) modprobe(ctx context.Context, args []string) error {
 // markUnprepared makes the nodes of all usable devices, and marks a device as failing if that fails. The
 // nodes must exist before any job starts, because only a node that exists can be closed to a neighbour.
 func (d *Driver) markUnprepared(ctx context.Context, devices []workload.Device) {
+	_ = d.host().mirrorNodes() // ensure reports a node that is still missing.
 	for i := range devices {
 		dev := &devices[i]
 		if dev.Health == workload.Failing {

@@ -56,7 +56,7 @@ func (p *pool) start() (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = p.host.mirrorNodes() // NVML makes its own nodes where it may, and prepareNodes reports the failure.
+	_ = p.host.mirrorNodes() // NVML makes its own nodes where it may, and a discovery reports a missing one.
 	// Pipes of our own: deadlines work on them, and nothing reads behind us.
 	inRead, inWrite, err := os.Pipe()
 	if err != nil {

@@ -56,7 +56,7 @@ type membership struct {
 	secret nodesecret.File
 
 	inSession atomic.Bool
-	refused   atomic.Bool // The node's own cluster has refused it, as after a revocation.
+	refused   atomic.Bool // A server has refused the node, or belongs to another cluster.
 }
 
 // runWithSecret runs the agent. If the node must join again, it drops the certificate and returns errJoinAgain.
@@ -118,7 +118,7 @@ func (m *membership) check(ctx context.Context) error {
 		return nil //nolint:nilerr // The node is still joining.
 	}
 	if m.ownServerAnswers(ctx, cred.Trust()) {
-		if !cred.Expired(time.Now()) || m.refused.Load() {
+		if !cred.Expired(time.Now()) || m.refused.Load() { // A revoked node stays out.
 			return nil
 		}
 		if _, offered := m.offer(ctx); offered {
@@ -140,9 +140,13 @@ func (m *membership) check(ctx context.Context) error {
 // offer returns a join token from a configured server that has the secret.
 func (m *membership) offer(ctx context.Context) (identity.JoinToken, bool) {
 	for _, server := range m.conf.Servers {
-		if text, err := m.secret.Token(ctx, server, string(m.conf.Node)); err == nil {
+		text, err := m.secret.Token(ctx, server, string(m.conf.Node))
+		if err == nil {
 			token, err := identity.ParseJoinToken(text)
 			return token, err == nil
+		}
+		if m.refused.Load() { // In an outage, the session's warnings say enough.
+			m.conf.Log.Warn("this node cannot join again", "err", err, "next", "start the server with the same --node-secret-file")
 		}
 	}
 	return identity.JoinToken{}, false
