@@ -38,6 +38,7 @@ type node struct {
 // Access implements device.Accessor.
 func (d *Driver) Access(ctx context.Context, uuids []string) (device.Access, error) {
 	var a device.Access
+	_ = d.host().mirrorNodes() // ensure reports a node that is still missing.
 	for _, uuid := range uuids {
 		own, err := d.prepareNodes(ctx, uuid)
 		if err != nil {
@@ -50,6 +51,10 @@ func (d *Driver) Access(ctx context.Context, uuids []string) (device.Access, err
 		}
 	}
 	a.Foreign = slices.DeleteFunc(d.root().Exclusive(), func(path string) bool { return slices.Contains(a.Nodes, path) })
+	if source := devfs.Root(d.host().driverRoot().path); source != "" { // The originals lead to the same GPUs.
+		isOwn := func(path string) bool { return slices.Contains(a.Nodes, d.root().Twin(source, path)) }
+		a.Foreign = append(a.Foreign, slices.DeleteFunc(source.Exclusive(), isOwn)...)
+	}
 	if len(a.Nodes) > 0 {
 		// A reload of the driver leaves the node without its module. A site without the tool loads it otherwise.
 		_ = d.modprobe(ctx, loadUnifiedMemory)
@@ -137,6 +142,10 @@ func (d *Driver) ensure(ctx context.Context, n node) error {
 	if exists(n.path) {
 		return nil
 	}
+	if err := d.host().mirrorNodes(); err != nil {
+		return workload.Errorf(workload.Unavailable, "CUDA needs %s, and the driver's own nodes cannot be copied: %s", n.path,
+			workload.OneLine(err.Error(), 200)).Hint("run the agent as root, or in a privileged container")
+	}
 	why := "nvidia-modprobe did not make it"
 	if err != nil {
 		why += " (" + err.Error() + ")"
@@ -158,6 +167,7 @@ func (d *Driver) modprobe(ctx context.Context, args []string) error {
 // markUnprepared makes the nodes of all usable devices, and marks a device as failing if that fails. The
 // nodes must exist before any job starts, because only a node that exists can be closed to a neighbour.
 func (d *Driver) markUnprepared(ctx context.Context, devices []workload.Device) {
+	_ = d.host().mirrorNodes() // ensure reports a node that is still missing.
 	for i := range devices {
 		dev := &devices[i]
 		if dev.Health == workload.Failing {
