@@ -35,7 +35,9 @@ func (h *Handler) otherCharges(ctx context.Context, q *allocationQuery) (otherCh
 		err = add(1, q.from, q.to.Add(-time.Nanosecond), 0)
 	} else { // The books have no start within a day, so the window is the difference of two sums.
 		eve := q.from.AddDate(0, 0, -1)
-		addUntil := func(sign int64, at time.Time) error { return add(sign, eve, at.AddDate(0, 0, 1), max(at.UnixMilli(), 1)) }
+		addUntil := func(sign int64, at time.Time) error {
+			return add(sign, eve, at.AddDate(0, 0, 1), max(at.UnixMilli(), 1))
+		}
 		err = cmp.Or(addUntil(1, q.to), addUntil(-1, q.from))
 	}
 	maps.DeleteFunc(micro, func(_ chargeKey, amount int64) bool { return amount == 0 })
