@@ -66,8 +66,12 @@ func (o Restore) planData(ctx context.Context, f *backup.File) (p dataPlan, err 
 	if o.TakeOver && f.State.Data.Prefix != "" {
 		p.resumed.Prefix, p.resumed.Borrowed = f.State.Data.Prefix, false
 	}
-	if unread != nil && f.State.Data.Bucket != "" {
-		p.Dropped = append(p.Dropped, fmt.Sprintf("any later uploads to the store's bucket, because the former log cannot be read: %v", unread))
+	if unread != nil {
+		what := "any later jobs"
+		if f.State.Data.Bucket != "" {
+			what += " and uploads to the store's bucket"
+		}
+		p.Dropped = append(p.Dropped, fmt.Sprintf("%s, which are not listed because the former log cannot be read: %v", what, unread))
 	}
 	if names := datastore.UploadedAfter(ctx, o.Dir, max(f.Index, p.formerIndex)); len(names) > 0 {
 		why := "no log in the directory describes them"

@@ -20,6 +20,9 @@ func explainMissingJob(ctx context.Context, v *state.View, idOrName string, err 
 	if caller.Confined() {
 		text = "there is no job %s: if it was yours, it has ended, and the cluster has forgotten it"
 	}
+	if len(v.Revived) > 0 {
+		text += ", unless a restore has skipped this id"
+	}
 	return workload.Errorf(workload.NotFound, text, id).
 		Hint("sluice report tenants --from YEAR --where job=%s has its hours and charges", id)
 }

@@ -41,6 +41,9 @@ func (s *State) Revive(now workload.Instant, beyond uint64) {
 	s.Authority.Keepers = nil // the servers that are named may be gone
 	s.reviveOrders()
 	s.NextJob = (s.NextJob/reviveJobs + 2) * reviveJobs
+	if beyond > s.Index && s.Has(FeatureRepeatedRestores) { // Each leap of the log since the backup came with a leap of the ids.
+		s.NextJob += workload.JobID((beyond-s.Index)/ReviveLeap) * 2 * reviveJobs
+	}
 	s.Apply(max(s.Index, beyond)+ReviveLeap, Command{Version: SchemaVersion, Actor: "restore", Silent: &NodesSilent{Nodes: s.NodeIDs()}})
 	why := workload.Why(workload.CodeLost, workload.FigCause.Of("the cluster was restored from a backup"))
 	for _, id := range s.JobIDs() {

@@ -76,3 +76,17 @@ func TestARestoresFreezeOutlastsTheNextPolicy(t *testing.T) {
 	expect.Equal(t, "an earlier stop's reason", c.newest(job).Reason.Code, workload.CodePreempted)
 	expect.Equal(t, "an earlier view's order", view.Orders[0].Basis, 1)
 }
+
+func TestEachRestoreOfOneBackupGetsNewJobIDs(t *testing.T) {
+	c := newCluster(t)
+	c.do(Command{Raise: &SchemaRaised{To: SchemaVersion}})
+	var last State
+	for restore := range 3 {
+		s := c.s.Clone()
+		s.Revive(epochOfTests, last.Index+50)
+		if want := last.NextJob + reviveJobs; s.NextJob < want {
+			t.Errorf("restore %d: got the next job %d, want at least %d", restore, s.NextJob, want)
+		}
+		last.Index, last.NextJob = s.Index, s.NextJob
+	}
+}

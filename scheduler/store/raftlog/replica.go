@@ -172,7 +172,8 @@ func (r *Replica) start(log *hclogger) error {
 // unusable is the error of a directory that cannot be started from.
 func (r *Replica) unusable(err error) error {
 	return workload.Errorf(workload.Internal, "starting from %s: %w", r.conf.Dir, err).
-		Hint("nothing was changed; remove this server from the cluster, move the directory away and join again")
+		Hint("nothing was changed; remove this server from the cluster, move the directory away and join again; " +
+			"for the only server, see docs/admin/troubleshooting.md#a-servers-data-is-damaged")
 }
 
 // complete refuses a log and snapshots that do not meet, or that end before what

@@ -82,7 +82,7 @@ func (r *Replica) errLow() error {
 	}
 	const text = "server %s takes no %s: its disk has %d MiB left, and it keeps %d MiB free"
 	return workload.Errorf(workload.Unavailable, text, r.conf.ID, refused, room.Free>>20, room.floor()>>20).
-		Hint("free up space under %s; the server resumes when %d MiB are free", r.conf.Dir, 2*room.floor()>>20)
+		Hint("free up space on the disk of %s, but delete nothing in that directory; the server resumes when %d MiB are free", r.conf.Dir, 2*room.floor()>>20)
 }
 
 // passive is how much slower a server with little room is to seek election.
