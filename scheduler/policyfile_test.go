@@ -395,6 +395,20 @@ func TestAPolicyFileWithARig(t *testing.T) {
 	expect.Equal(t, "fault and pools after a line has gone", fmt.Sprint(w.fault("s1"), pools()), "1")
 }
 
+func TestAPolicyFileKeepsASiteWithNodes(t *testing.T) {
+	t.Parallel()
+	w := newFileWorld(t)
+	site := func(name string) string { return "{kind: Site, name: " + name + ", zone: UTC, power: {cap: 1kW}}" }
+	w.write(site("mian"), "s1")
+	w.write(site("main"), "s1")
+	expect.Equal(t, "the fault after renaming an empty site", w.fault("s1"), "")
+	_, _, err := w.s.Propose(t.Context(), state.Command{Node: &state.NodeRegistered{Node: "n1", Site: "main", Boot: "b"}})
+	expect.NoError(t, err)
+	w.write(site("dc1"), "s1")
+	w.wantFault("s1", "would remove Site/main", "sluice node move n1")
+	expect.Equal(t, "the site stays", w.s.View().Policy.Site("main") != nil, true)
+}
+
 func TestAnIgnoredChangeOfTheFirstPolicyIsReported(t *testing.T) {
 	t.Parallel()
 	w := newFileWorld(t)

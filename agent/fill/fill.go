@@ -47,6 +47,8 @@ type Allocation struct {
 	Fault error
 	// ReleaseDriver has the agent stop its miners and close the GPUs' driver. It counts also with Err.
 	ReleaseDriver bool
+	// Starting says that the node has just come up, and offers no GPU yet. Its driver may still be on its way.
+	Starting bool
 	// Capacity is above 0 if the owner believes that the node has GPUs.
 	Capacity int
 	// Gres describes the numbers by which Slurm names GPUs.

@@ -89,10 +89,12 @@ func TestANodeIsVacatedByItsLastKnownAllocation(t *testing.T) {
 		{Allocation{Closed: "a cordon", Err: broken}, true},
 		{Allocation{Err: broken}, false},
 		{Allocation{}, false},
+		{Allocation{Starting: true}, false},
 	} {
 		v = v.With(step.report)
 		expect.Equal(t, fmt.Sprint("vacated after report ", i), v.Vacancy().Driver == workload.CheckVacated, step.want)
 	}
+	expect.Equal(t, "a starting node without its driver", View{}.With(Allocation{Starting: true}).Vacancy().Driver, workload.CheckVacated)
 }
 
 func TestCapsCountTheRecentPeak(t *testing.T) {

@@ -22,7 +22,7 @@ type View struct {
 	Owner      workload.Guest
 	GPUs       []GPU
 	Allocation Allocation
-	// vacated says that the node is closed, and had no work when its allocation was last known.
+	// vacated says that the node takes no work, and had none when its allocation was last known.
 	vacated bool
 }
 
@@ -41,7 +41,8 @@ func (v View) With(a Allocation) View {
 	if a.Err != nil {
 		a.Work, a.Gres, a.Capacity = v.Allocation.Work, v.Allocation.Gres, max(a.Capacity, v.Allocation.Capacity)
 	}
-	v.vacated = a.Closed != "" && len(a.Work) == 0 && (a.Err == nil || v.vacated)
+	takesNoWork := a.Closed != "" || (a.Starting && len(v.GPUs) == 0)
+	v.vacated = takesNoWork && len(a.Work) == 0 && (a.Err == nil || v.vacated)
 	v.Allocation = a
 	return v
 }
@@ -131,7 +132,7 @@ func (v View) Vacancy() workload.DriverStatus {
 	if !v.vacated {
 		return workload.DriverStatus{}
 	}
-	return workload.DriverStatus{Driver: workload.CheckVacated, State: workload.DriverOK, Text: "it is drained, and may reboot or go without an alarm"}
+	return workload.DriverStatus{Driver: workload.CheckVacated, State: workload.DriverOK, Text: "it takes no work on its GPUs, and may reboot or go without an alarm"}
 }
 
 func (v View) fault(now time.Time) error {

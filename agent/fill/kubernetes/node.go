@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 )
 
 // node has the fields of a Node that the agent reads.
@@ -15,7 +16,13 @@ type node struct {
 		Unschedulable bool
 		Taints        []struct{ Key string }
 	}
-	Status struct{ Capacity resources }
+	Status struct {
+		Capacity, Allocatable resources
+		Conditions            []struct {
+			Type               string
+			LastTransitionTime time.Time
+		}
+	}
 	// deleted says that the API server has dropped the node. The other fields are its last ones.
 	deleted bool
 }
@@ -40,6 +47,19 @@ func (n node) whyClosed() string {
 }
 
 func (n node) key() string { return n.Metadata.Name }
+
+// driverTimeout is how long a node may lack its driver after a start. The GPU Operator compiles one on each new node.
+const driverTimeout = 10 * time.Minute
+
+// starting reports whether the node has become ready a short time ago, and still offers no GPU.
+func (n node) starting(now time.Time) bool {
+	for _, c := range n.Status.Conditions {
+		if c.Type == "Ready" {
+			return now.Sub(c.LastTransitionTime) < driverTimeout && len(n.Status.Allocatable.gpus()) == 0
+		}
+	}
+	return false
+}
 
 // pausedLabel returns a label by which the GPU Operator stops the driver's clients, for an upgrade or a new MIG layout.
 func (n node) pausedLabel() string {

@@ -89,6 +89,7 @@ func (s *Source) allocation(began time.Time, listed listings, kubeletErr error) 
 		a.Work = s.pods.allWork(listed, s.hook.connected)
 		pending = s.pods.awaitsGPUs(listed)
 	}
+	a.Starting = s.node.starting(began)
 	a.Fault, a.Warning = s.hook.verdict(s.config)
 	if label := s.node.pausedLabel(); label != "" {
 		a.Closed, a.ReleaseDriver = "the GPU Operator has paused "+label, true

@@ -207,3 +207,18 @@ func TestABadKubeconfigIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeMayLackItsDriverAfterAStart(t *testing.T) {
+	ready := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+	for _, c := range []struct {
+		gpus  string
+		after time.Duration
+		want  bool
+	}{{"0", time.Minute, true}, {"8", time.Minute, false}, {"0", driverTimeout, false}} {
+		n := parse[node](t, `{"status": {"capacity": {"nvidia.com/gpu": "8"}, "allocatable": {"cpu": "4", "nvidia.com/gpu": "`+c.gpus+`"},
+			"conditions": [{"type": "DiskPressure"}, {"type": "Ready", "lastTransitionTime": "2026-01-01T12:00:00Z"}]}}`)
+		if got := n.starting(ready.Add(c.after)); got != c.want {
+			t.Errorf("%s GPUs after %s: got starting %t, want %t", c.gpus, c.after, got, c.want)
+		}
+	}
+}

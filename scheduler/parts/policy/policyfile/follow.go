@@ -225,9 +225,27 @@ func (s *Service) removals(ctx context.Context, v *state.View, before content, d
 				"next", "sluice policy delete "+name)
 			continue
 		}
+		if err := checkSiteEmpty(v, key); err != nil {
+			return nil, err
+		}
 		remove = append(remove, name)
 	}
 	return remove, nil
+}
+
+// checkSiteEmpty keeps a renamed Site from leaving its nodes without their power cap, tariff and bans. Nobody sees a preview
+// of the file's changes.
+func checkSiteEmpty(v *state.View, key config.Key) error {
+	if key.Kind != config.KindSite {
+		return nil
+	}
+	for _, id := range v.NodeIDs() {
+		if v.Nodes.Ref(id).Site == workload.SiteName(key.Name) {
+			return workload.Errorf(workload.Invalid, "it would remove %s, where node %s would run on without a power cap or tariff", key, id).
+				Hint("keep that name in the file until its nodes have left: sluice node move %s --site SITE", id)
+		}
+	}
+	return nil
 }
 
 // editedSinceFile finds the edits that left no trace in the text, such as deleting a document and creating it again.
