@@ -9,8 +9,12 @@ import (
 	"github.com/sluice-project/sluice/agent/offline"
 )
 
-// yieldTimeout bounds the clearing of GPUs, which goes on after a hook has given up.
-const yieldTimeout = 15 * time.Second
+const (
+	// yieldTimeout bounds the clearing of GPUs, which goes on after a hook has given up.
+	yieldTimeout = 15 * time.Second
+	// driverPoll is how often a starting node is searched for its driver. The agent should find it before the owner does.
+	driverPoll = time.Second
+)
 
 // fillHost implements fill.Host.
 type fillHost struct {
@@ -28,11 +32,17 @@ func (a *Agent) fillNode(ctx context.Context) {
 	h := fillHost{a, make(chan fill.Allocation, 1), make(chan bool, 1)}
 	a.Go(func() { a.config.Fill.Source.Run(ctx, h) })
 	a.Go(func() { h.followRelease(ctx) })
+	var searched time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case report := <-h.reports:
+			lacksDriver := report.Starting && !report.ReleaseDriver && len(a.occupancy.Layout().GPUs) == 0
+			if lacksDriver && time.Since(searched) > driverPoll {
+				searched = time.Now()
+				a.inventory.RequestDiscovery()
+			}
 			a.Call(ctx, func() {
 				a.occupancy.TakeAllocation(report)
 				replace(h.release, report.ReleaseDriver) // No miner starts from here on.
