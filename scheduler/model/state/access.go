@@ -22,8 +22,12 @@ type NodeRemoved struct {
 // ValidAt reports whether a person's token may be used at an instant of the real clock.
 func (b BearerIssued) ValidAt(now workload.Instant) bool { return b.Expires == 0 || now < b.Expires }
 
-// applyBearer stores a token. A login also deletes the expired logins, as there are many. An identity
-// provider may not use the name of a local token.
+// Temporary reports whether a token only signs a person in: a login, a link or a link's session. Nobody relies on it
+// to administer the cluster, and the state forgets it after it has expired.
+func (b BearerIssued) Temporary() bool { return b.Login || b.Link || b.FromLink != "" }
+
+// applyBearer stores a token. A temporary one also deletes those that have expired, as there are many. An identity
+// provider may not use the name of a local token. The log orders two uses of one link, so the second is refused.
 func (s *State) applyBearer(c BearerIssued) Result {
 	if c.ID == "" {
 		return refuse(workload.Errorf(workload.Invalid, "cannot issue a token without an id"))
@@ -35,10 +39,24 @@ func (s *State) applyBearer(c BearerIssued) Result {
 					Hint("ask an admin to revoke that token, or to take the name from another claim: --oidc-name"))
 			}
 		}
-		maps.DeleteFunc(s.Bearers, func(_ string, b BearerIssued) bool { return b.Login && !b.ValidAt(s.Wall) })
+	}
+	if c.FromLink != "" {
+		if link := s.Bearers[c.FromLink]; !link.Link || !link.ValidAt(s.Wall) {
+			return refuse(ErrLinkUsed())
+		}
+		delete(s.Bearers, c.FromLink)
+	}
+	if c.Temporary() {
+		maps.DeleteFunc(s.Bearers, func(_ string, b BearerIssued) bool { return b.Temporary() && !b.ValidAt(s.Wall) })
 	}
 	s.Bearers[c.ID] = c
 	return Result{}
+}
+
+// ErrLinkUsed is the refusal of a sign-in link that no longer works.
+func ErrLinkUsed() error {
+	return workload.Errorf(workload.Denied, "this link has been used or has expired: a link signs in once, within an hour").
+		Hint("get a new one on the server: sudo sluice token link")
 }
 
 func (c TokensRevoked) revokes(b BearerIssued) bool {
@@ -50,11 +68,11 @@ func (s *State) applyRevoke(c TokensRevoked) Result {
 	ended, admins, logins := 0, 0, 0
 	for _, b := range s.Bearers { // The loop only counts, so order does not matter.
 		switch {
-		case c.revokes(b) && b.Login:
+		case c.revokes(b) && b.Temporary():
 			logins++
 		case c.revokes(b):
 			ended++
-		case slices.Contains(b.Roles, "admin") && b.Tenant == "" && b.ValidAt(s.Wall):
+		case slices.Contains(b.Roles, "admin") && b.Tenant == "" && b.ValidAt(s.Wall) && !b.Temporary():
 			admins++
 		}
 	}

@@ -467,6 +467,11 @@ type BearerIssued struct {
 	// them or their Groups, and no others.
 	Login  bool     `json:"login,omitempty"`
 	Groups []string `json:"groups,omitempty"`
+
+	// Link marks the token of a sign-in link. It allows no call, and a browser exchanges it once for a session.
+	Link bool `json:"link,omitempty" since:"16"`
+	// FromLink is the id of the link that this session has used up.
+	FromLink string `json:"from_link,omitempty" since:"16"`
 }
 
 // Encode gives the bytes that go into the log and the history.

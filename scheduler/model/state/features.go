@@ -147,6 +147,7 @@ const (
 	FeatureMoments          Feature = Version16 // The copy of a running job is its files at one moment.
 	FeatureUnusedDirs       Feature = Version16 // A job is free once all its nodes have reported its checkpoint directory empty.
 	FeatureDeletedFiles     Feature = Version16 // A job's copy in the store is renewed after a person has deleted some of its files.
+	FeatureSignInLinks      Feature = Version16 // A link signs a browser in once.
 	FeatureUndelete         Feature = Version16 // The log remembers deleted versions of data sets, and the damage that a server finds in the bucket.
 	FeatureBackupData       Feature = Version16 // A new cluster's scheduled backups hold the data sets on the servers.
 	FeatureBlocks           Feature = Version16 // Snapshots hold the ledger's hours in compressed blocks, and checksums cover their digests.
