@@ -100,6 +100,9 @@ func (g *Guard) Person(token string) (Caller, error) {
 		return Caller{}, workload.Errorf(workload.Denied, "the token is not known here").
 			Hint("it may have been revoked, or is for another cluster")
 	}
+	if rec.Link {
+		return Caller{}, workload.Errorf(workload.Denied, "this token belongs to a sign-in link").Hint("open the whole link in a browser")
+	}
 	return g.holder(rec)
 }
 
@@ -120,7 +123,7 @@ func (g *Guard) holder(rec BearerRecord) (Caller, error) {
 	if rec.expired() {
 		return Caller{}, workload.Errorf(workload.Denied, "the token of %s has expired", rec.Name).Hint("ask an admin for a new one")
 	}
-	c := Caller{Name: rec.Name, Roles: rec.Roles, TokenID: rec.ID, Tenant: rec.Tenant, Login: rec.Login, Groups: rec.Groups}
+	c := Caller{Name: rec.Name, Roles: rec.Roles, TokenID: rec.ID, Tenant: rec.Tenant, Login: rec.Login, Groups: rec.Groups, Session: rec.Session}
 	if b, can := g.Tokens.(Binder); can {
 		c = RightsOf(c, b.Policy()).Caller
 	}

@@ -232,6 +232,8 @@ type Caller struct {
 	Login  bool
 	Groups []string
 
+	Session bool // The token is that of a browser which signed in by a link, and logging out revokes it.
+
 	sets            []string              // It joins the key sets of the person's finance bindings.
 	operatorFinance bool                  // see UsesOperatorFinance
 	memberOf        []workload.TenantName // It lists the tenants of a person who also sees the whole fleet.

@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -135,6 +136,9 @@ type BearerRecord struct {
 	// Login: roles come from bindings alone, of the person and of their Groups.
 	Login  bool     `json:"login,omitempty"`
 	Groups []string `json:"groups,omitempty"`
+
+	Link    bool `json:"link,omitempty"`    // The token allows no call. A browser exchanges it once for a session.
+	Session bool `json:"session,omitempty"` // A browser got the token for a link.
 }
 
 // NewBearer makes a person's token, sluice_<id>_<secret>, which is shown once.
@@ -179,6 +183,12 @@ func NewLogin(name string, groups []string, now, expires int64) (token string, r
 	rec.Login, rec.Groups, rec.ExpiresAt = true, slices.Clone(groups), expires
 	return token, rec
 }
+
+// These are the lifetimes of a sign-in link, and of a browser that is kept signed in.
+const (
+	LinkLife    = time.Hour
+	SessionLife = 30 * 24 * time.Hour
+)
 
 func newBearer(name string, now int64) (token string, rec BearerRecord) {
 	secret := make([]byte, secretBytes)

@@ -54,7 +54,7 @@ func (s *State) applyBearer(c BearerIssued) Result {
 }
 
 // ErrLinkUsed is the refusal of a sign-in link that no longer works.
-func ErrLinkUsed() error {
+func ErrLinkUsed() *workload.Error {
 	return workload.Errorf(workload.Denied, "this link has been used or has expired: a link signs in once, within an hour").
 		Hint("get a new one on the server: sudo sluice token link")
 }
