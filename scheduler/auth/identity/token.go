@@ -190,6 +190,9 @@ const (
 	SessionLife = 30 * 24 * time.Hour
 )
 
+// SignInLink returns the address that signs a browser in. The token is in the fragment, which no proxy logs.
+func SignInLink(dashboard, token string) string { return dashboard + "#link=" + token }
+
 func newBearer(name string, now int64) (token string, rec BearerRecord) {
 	secret := make([]byte, secretBytes)
 	rand.Read(secret)
