@@ -23,6 +23,7 @@ type First struct {
 	Admin  string                 `json:"admin"`            // name of the first person
 	Tokens []identity.TokenRecord `json:"tokens,omitempty"` // of the machines that are to join
 	Policy string                 `json:"policy,omitempty"`
+	Link   *identity.BearerRecord `json:"link,omitempty"` // The set-up has printed this sign-in link.
 }
 
 const (
@@ -75,6 +76,9 @@ func (s *Server) TakeFirst(ctx context.Context, f First) error {
 			return err
 		}
 	}
+	if f.Link != nil {
+		s.takeFirstLink(ctx, *f.Link)
+	}
 	docs, err := config.Parse("policy.yaml", []byte(f.Policy))
 	if err != nil {
 		return err
@@ -126,14 +130,36 @@ func (s *Server) recordRigs(ctx context.Context, docs []config.Document, file st
 	if len(rigs) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, raiseTimeout)
-	defer cancel()
-	err := part.Await(ctx, s.cluster, func(v *state.View) bool { return v.Schema != 0 })
-	if err != nil || !s.View().Has(state.FeatureAppliedRigs) {
+	if !s.beginsWith(ctx, state.FeatureAppliedRigs) {
 		return
 	}
 	for i, d := range docs {
 		docs[i].LastApplied = rigs[d.Key()]
+	}
+}
+
+// beginsWith waits for a new cluster's version, and reports whether it has a feature.
+func (s *Server) beginsWith(ctx context.Context, feature state.Feature) bool {
+	ctx, cancel := context.WithTimeout(ctx, raiseTimeout)
+	defer cancel()
+	err := part.Await(ctx, s.cluster, func(v *state.View) bool { return v.Schema != 0 })
+	return err == nil && s.View().Has(feature)
+}
+
+// takeFirstLink makes the set-up's sign-in link work. A failure does not hold back the policy, as root can make another link.
+func (s *Server) takeFirstLink(ctx context.Context, link identity.BearerRecord) {
+	if !s.beginsWith(ctx, state.FeatureSignInLinks) {
+		return
+	}
+	issued := &state.BearerIssued{ID: link.ID, Hash: link.HashSHA256, Name: link.Name, Roles: []string{string(identity.Admin)},
+		Created: workload.Instant(link.CreatedAt), Expires: workload.Instant(link.ExpiresAt), By: "bootstrap", Link: true}
+	err := retryUnavailable(ctx, func() error {
+		// The request's id keeps a second start from reviving a used link.
+		_, _, err := s.Propose(ctx, state.Command{Actor: issued.By, Request: "first-link/" + link.ID, Bearer: issued})
+		return err
+	})
+	if err != nil && ctx.Err() == nil {
+		s.conf.Log.Warn("the set-up's sign-in link does not work", "err", err, "next", "sluice token link")
 	}
 }
 

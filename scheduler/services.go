@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/reflection"
@@ -51,6 +52,15 @@ func (s *Server) examine(ctx context.Context, forNode bool) *sluicev1.Checkup {
 		return nil
 	}
 	return s.conf.Doctor(ctx, s.operator, s.admin, forNode)
+}
+
+// dashboardURL returns the address at which a browser reaches this server. It ends with a slash.
+func (s *Server) dashboardURL() string {
+	if public := s.conf.Login.URL; public != "" {
+		return strings.TrimSuffix(public, "/") + "/"
+	}
+	path, _ := rest.CleanPath(s.conf.Path) // listen has refused a bad path.
+	return s.listeners.PageURL() + path
 }
 
 // listen puts the services behind their ports.

@@ -52,6 +52,8 @@ type Core struct {
 	Data     Data
 	// UnreadableFiles returns the servers that cannot read each path. It may be nil.
 	UnreadableFiles func(ctx context.Context, paths []string) map[string][]string
+	// DashboardURL returns the address at which a browser reaches this server. It ends with a slash.
+	DashboardURL func() string
 }
 
 // Code keeps the snapshots that jobs name in run.code.
@@ -182,6 +184,8 @@ type Keys interface {
 	// gives somebody who did a token.
 	Login() *login.Provider
 	IssueLogin(ctx context.Context, who login.Person) (token string, expires workload.Instant, err error)
+	// RedeemLink exchanges the token of a sign-in link for a browser's.
+	RedeemLink(ctx context.Context, link string) (token string, expires workload.Instant, err error)
 	// Seal is the key to the secrets of jobs.
 	Seal() seal.Key
 }

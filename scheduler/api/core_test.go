@@ -454,6 +454,10 @@ func (f *fake) IssueLogin(context.Context, login.Person) (string, workload.Insta
 	return "", 0, nil
 }
 
+func (f *fake) RedeemLink(context.Context, string) (string, workload.Instant, error) {
+	return "", 0, state.ErrLinkUsed()
+}
+
 func (f *fake) Seal() seal.Key { return seal.NewKey(bytes.Repeat([]byte{7}, 32)) }
 
 func (f *fake) BackupsOf(context.Context, workload.TenantName) *sluicev1.TenantBackups { return nil }
@@ -518,7 +522,8 @@ func working(t *testing.T) (*fake, sluicev1.OperatorServer) {
 
 // core has the fake stand in for every part.
 func (f *fake) core() Core {
-	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f), metering.NewRecorder(f, quiet()), &trends.Store{}, reports{}, f, fakeStore{}, nil}
+	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f), metering.NewRecorder(f, quiet()), &trends.Store{}, reports{}, f, fakeStore{}, nil,
+		func() string { return "https://sluice.example.org/" }}
 }
 
 type fakeStore struct{ Data }

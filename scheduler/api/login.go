@@ -67,7 +67,7 @@ func (o *operator) FinishLogin(ctx context.Context, req *sluicev1.FinishLoginReq
 
 func (o *operator) EndLogin(ctx context.Context, _ *sluicev1.EndLoginRequest) (*sluicev1.EndLoginResponse, error) {
 	c := identity.CallerFrom(ctx)
-	if !c.Login {
+	if !c.Login && !c.Session {
 		return nil, workload.Errorf(workload.Invalid, "%s has not logged in", c.Actor()).Hint("ask an admin to revoke the token: sluice token revoke")
 	}
 	_, _, err := o.commit(ctx, state.Command{Request: part.RequestID(ctx, "", "logout"), Revoke: &state.TokensRevoked{ID: c.TokenID}})

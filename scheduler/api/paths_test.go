@@ -14,7 +14,7 @@ import (
 // behind the gateway is in routes. A test of package rest fails when a pattern is added.
 var paths = map[string]string{
 	"GET /healthz": "nobody", "GET /readyz": "nobody", "/": "nobody",
-	"GET /api/login": "nobody", "GET /login": "nobody", "GET /login/callback": "nobody", "POST /logout": "nobody",
+	"GET /api/login": "nobody", "GET /login": "nobody", "GET /login/callback": "nobody", "POST /logout": "nobody", "POST /session/link": "link",
 	"GET /api/v1/cluster/snapshot": "admin", "/api/": "routes", "GET /api/openapi.json": "nobody", "GET /api/swagger.json": "nobody", "POST /session": "token",
 	"GET /api/v1/endpoints/prometheus": "reader",
 

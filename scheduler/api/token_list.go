@@ -14,6 +14,12 @@ import (
 
 func bearerToken(b state.BearerIssued, wall workload.Instant) *sluicev1.Token {
 	t := &sluicev1.Token{Id: b.ID, Kind: "person", Name: b.Name, Roles: b.Roles, Tenant: string(b.Tenant), CreatedMs: int64(b.Created), ExpiresMs: int64(b.Expires), IssuedBy: b.By, State: "good"}
+	switch {
+	case b.Link:
+		t.SignIn = "link"
+	case b.FromLink != "":
+		t.SignIn = "session"
+	}
 	if !b.ValidAt(wall) {
 		t.State = "expired"
 	}

@@ -21,6 +21,9 @@ const (
 )
 
 func (o *operator) IssueToken(ctx context.Context, req *sluicev1.IssueTokenRequest) (*sluicev1.IssueTokenResponse, error) {
+	if req.GetKind() == "link" {
+		return o.issueLink(ctx, req)
+	}
 	text, err := o.issueToken(ctx, req)
 	if err != nil {
 		return nil, err
@@ -63,11 +66,11 @@ func shellWord(s string) string {
 }
 
 func (o *operator) issueToken(ctx context.Context, req *sluicev1.IssueTokenRequest) (string, error) {
-	kind, person := req.GetKind(), req.GetKind() == "person"
+	kind, person := req.GetKind(), req.GetKind() == "person" || req.GetKind() == "link"
 	life := time.Duration(req.GetLifeMs()) * time.Millisecond
 	switch {
 	case kind != "node" && kind != "server" && !person:
-		return "", workload.Errorf(workload.Invalid, "kind: %.40q is not one of node, server, person", kind)
+		return "", workload.Errorf(workload.Invalid, "kind: %.40q is not one of node, server, person, link", kind)
 	case person && req.GetName() == "":
 		return "", workload.Errorf(workload.Invalid, "name: a person's token needs a name")
 	case person && len(req.GetRoles()) == 0:

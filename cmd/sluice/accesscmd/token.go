@@ -84,6 +84,6 @@ func TokenCommand(a *command.App) *cobra.Command {
 	cmd.Flags().StringVar(&site, "site", "", "the only site at which the node may register")
 	cmd.Flags().StringVar(&hall, "hall", "", "the only hall in which the node may register; needs --site")
 	command.DurationVar(cmd.Flags(), &ttl, "life", time.Hour, "lifetime of the token; by default a person's token lasts until it is revoked")
-	cmd.AddCommand(tokenListCommand(a), tokenRevokeCommand(a))
+	cmd.AddCommand(tokenLinkCommand(a), tokenListCommand(a), tokenRevokeCommand(a))
 	return a.WithClientFlags(cmd)
 }

@@ -1,6 +1,7 @@
 package accesscmd
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -39,7 +40,7 @@ func tokenList(a *command.App) output.List[*sluicev1.Token] {
 		Name: token.GetId,
 		Columns: []output.Column[token]{
 			{Name: "id", Header: "ID", Cell: token.GetId},
-			{Name: "kind", Header: "KIND", Cell: token.GetKind},
+			{Name: "kind", Header: "KIND", Cell: func(t token) string { return cmp.Or(t.GetSignIn(), t.GetKind()) }, Raw: token.GetKind},
 			{Name: "name", Header: "NAME", Cell: func(t token) string { return display.OrUnknown(t.GetName()) }, Raw: token.GetName},
 			{Name: "roles", Header: "ROLES", Cell: func(t token) string { return display.OrUnknown(strings.Join(t.GetRoles(), ", ")) }, Raw: func(t token) string { return strings.Join(t.GetRoles(), ",") }},
 			{Name: "tenant", Header: "TENANT", Cell: func(t token) string { return display.OrUnknown(t.GetTenant()) }, Raw: token.GetTenant},

@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/setup"
 	"github.com/sluice-project/sluice/scheduler"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -270,7 +271,8 @@ func localZone(a *command.App) string {
 // setUpMachine sets up this machine and prints the next steps.
 func (n *clusterAnswers) setUpMachine(ctx context.Context, a *command.App) error {
 	c := setup.Cluster{Name: n.name, Admin: n.admin, Servers: n.parsedServers, Nodes: n.nodeNames(), Etcd: n.etcd.config(a),
-		Policy: renderInitialPolicy(n.site, n.zone, n.cap, n.currency), TokenTTL: n.tokenTTL, Dynamic: n.dynamic}
+		Policy: renderInitialPolicy(n.site, n.zone, n.cap, n.currency), TokenTTL: n.tokenTTL, Dynamic: n.dynamic,
+		SignInLink: a.OutTTY} // A playbook's log must not hold an admin's link.
 	if n.rig.enabled {
 		if err := n.rig.addToCluster(&c, n.site); err != nil {
 			return err
@@ -362,8 +364,25 @@ func (n *clusterAnswers) printNextSteps(a *command.App, runsEtcd bool, tokens se
 		fmt.Fprintf(a.Out, "\nEach token lets one machine in, until %s.", a.Time(tokens.Until.UnixMilli()))
 	}
 	fmt.Fprint(a.Out, "\n`sluice token node --invite` and `sluice token server --invite` print the command for another machine.")
-	fmt.Fprintf(a.Out, "\nThe dashboard is at %s. %s\n", n.dashboardURL(), n.configureAdminClient(a))
+	fmt.Fprintf(a.Out, "\n%s\n", n.configureAdminClient(a))
 	fmt.Fprintf(a.Out, "The admin's token is in %s. Root on a server needs no token.\n", filepath.Join(setup.ServerData, scheduler.AdminToken))
+	n.printSignIn(a, tokens.Link)
+}
+
+// printSignIn says how to open the dashboard. linkToken is empty if the set-up has made no link.
+func (n *clusterAnswers) printSignIn(a *command.App, linkToken string) {
+	url := n.dashboardURL()
+	fmt.Fprintf(a.Out, "\nThe dashboard is at %s. ", url)
+	if linkToken == "" {
+		fmt.Fprintln(a.Out, "`sluice token link` prints a link that signs you in.")
+	} else {
+		fmt.Fprintf(a.Out, "This link signs you in as %s, once, within an hour:\n  %s\n", n.admin, identity.SignInLink(url, linkToken))
+		fmt.Fprintln(a.Out, "The browser stays signed in for 30 days. `sluice token link` prints another link, for example for your phone.")
+	}
+	if strings.HasPrefix(url, "https:") {
+		fmt.Fprintf(a.Out, "Your browser will warn about the certificate, because the cluster has issued it itself. Choose Advanced and continue,\n"+
+			"or import %s into the browser as an authority.\n", filepath.Join(setup.ServerData, "ca", "ca.pem"))
+	}
 }
 
 // dashboardURL returns the address of the first server's dashboard. One that listens on loopback alone has no TLS.
@@ -381,9 +400,9 @@ func (n *clusterAnswers) configureAdminClient(a *command.App) string {
 	addr := setup.Cluster{Servers: n.parsedServers, Dynamic: n.dynamic}.LocalAddresses()
 	ca, token := filepath.Join(setup.ServerData, "ca"), filepath.Join(setup.ServerData, scheduler.AdminToken)
 	if exports := saveContext(a, n.name, addr, ca, token); exports != "" {
-		return n.admin + " is admin; here:\n  " + exports
+		return "To use the command line on this machine, set:\n  " + exports
 	}
-	return n.admin + " is admin; here `sluice status` works as soon as the server runs."
+	return "On this machine, `sluice status` works as soon as the server runs."
 }
 
 // clientConfigPath returns the path of the client configuration file, or "" without a home directory.

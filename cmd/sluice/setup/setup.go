@@ -27,6 +27,7 @@ type Cluster struct {
 	TokenTTL    time.Duration // This is how long the join tokens are valid.
 	Rig         *Rig          // Rig is nil unless this machine is a node too.
 	Dynamic     bool          // Dynamic lets the only server follow this machine's IP address.
+	SignInLink  bool          // SignInLink asks for a link that signs the admin in to the dashboard.
 }
 
 // LocalAddresses returns the gRPC addresses at which the first server's own machine reaches the cluster.
@@ -44,6 +45,7 @@ func (c Cluster) RunsEtcd() bool { return c.Etcd.Separate && len(c.Servers) > 1 
 type Tokens struct {
 	Servers, Nodes map[string]string
 	Until          time.Time
+	Link           string `json:"-"` // It signs the admin in once, so a repeated set-up does not print it again.
 }
 
 // Init creates the certificate authority and all files of the first server. On failure it leaves nothing.
@@ -108,6 +110,14 @@ func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 		}
 		first.Tokens = append(first.Tokens, rec)
 		texts[name] = token.Text()
+	}
+	if c.SignInLink {
+		token, rec, err := identity.NewBearer(c.Admin, []identity.Role{identity.Admin}, now.UnixMilli())
+		if err != nil {
+			return Tokens{}, err
+		}
+		rec.ExpiresAt = now.Add(identity.LinkLife).UnixMilli()
+		tokens.Link, first.Link = token, &rec
 	}
 	if c.Rig != nil {
 		more, err := m.rigFiles(c, tokens.Nodes[c.Rig.Node])

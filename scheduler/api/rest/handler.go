@@ -42,6 +42,8 @@ type Core interface {
 	Login() *login.Provider
 	// IssueLogin creates a token for a person who has logged in at the provider.
 	IssueLogin(ctx context.Context, who login.Person) (token string, expires workload.Instant, err error)
+	// RedeemLink exchanges the token of a sign-in link for a browser's.
+	RedeemLink(ctx context.Context, link string) (token string, expires workload.Instant, err error)
 }
 
 // Options configures a Handler.
@@ -159,6 +161,7 @@ func NewHandler(o Options) (*Handler, error) {
 	route("GET /login", h.limitByAddress(h.serveLogin))
 	route("GET "+callbackPath, h.limitByAddress(h.serveCallback))
 	route("POST /session", h.requireToken(http.HandlerFunc(h.serveSession)))
+	route("POST /session/link", h.limitByAddress(h.serveLink))
 	route("POST /logout", h.limitByAddress(h.serveLogout))
 	route("/", h.assets)
 	h.Handler = withHardening(withPrefix(o.Path, allowed.withCORS(mux)))

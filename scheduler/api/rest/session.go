@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"context"
 	"crypto/rand"
 	"crypto/subtle"
 	"encoding/base64"
@@ -9,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -155,9 +157,14 @@ func (h *Handler) finishLogin(w http.ResponseWriter, r *http.Request) (token str
 	if err != nil {
 		return "", expires, "", err
 	}
-	from, _, _ := net.SplitHostPort(r.RemoteAddr)
-	token, until, err := h.opts.Core.IssueLogin(identity.WithCaller(r.Context(), identity.Caller{From: from, Client: "page"}), person)
+	token, until, err := h.opts.Core.IssueLogin(browserContext(r), person)
 	return token, until.Time(), base + localPath(t.To), err
+}
+
+// browserContext names a browser that has no token yet, for the audit trail.
+func browserContext(r *http.Request) context.Context {
+	from, _, _ := net.SplitHostPort(r.RemoteAddr)
+	return identity.WithCaller(r.Context(), identity.Caller{From: from, Client: "page"})
 }
 
 // setSessionCookie sets the session cookie. An empty token deletes it.
@@ -169,12 +176,44 @@ func setSessionCookie(w http.ResponseWriter, r *http.Request, secure bool, token
 	http.SetCookie(w, c)
 }
 
-// sessionTTL is how long a browser keeps a token that was typed in or came with a link.
+// sessionTTL is how long a browser keeps a token that it was not asked to remember.
 const sessionTTL = 12 * time.Hour
 
 // serveSession moves the request's token into a cookie, which scripts cannot read and other tabs share.
 func (h *Handler) serveSession(w http.ResponseWriter, r *http.Request) {
-	setSessionCookie(w, r, overTLS(r), tokenOf(r), time.Now().Add(sessionTTL))
+	expires := time.Now().Add(sessionTTL)
+	if remember, _ := strconv.ParseBool(r.URL.Query().Get("remember")); remember { // Other values keep the short lifetime.
+		expires = h.rememberUntil(tokenOf(r))
+	}
+	setSessionCookie(w, r, overTLS(r), tokenOf(r), expires)
+	w.WriteHeader(http.StatusNoContent)
+}
+
+// rememberUntil returns the end of a remembered session, which is never after the end of its token.
+func (h *Handler) rememberUntil(token string) time.Time {
+	proof, err := identity.ParseBearer(token)
+	if err != nil { // Root's token is signed and not stored, and lasts only a day.
+		return time.Now().Add(sessionTTL)
+	}
+	until := time.Now().Add(identity.SessionLife)
+	if end := h.opts.Core.View().Bearers[proof.ID].Expires; end != 0 && end.Time().Before(until) {
+		return end.Time()
+	}
+	return until
+}
+
+// serveLink signs a browser in with the token of a link, which then no longer works.
+func (h *Handler) serveLink(w http.ResponseWriter, r *http.Request) {
+	token, expires, err := h.opts.Core.RedeemLink(browserContext(r), tokenOf(r))
+	if err != nil {
+		code := gateway.HTTPStatus(err)
+		if workload.KindOf(err) == workload.Denied {
+			code = http.StatusUnauthorized
+		}
+		writeError(w, code, err)
+		return
+	}
+	setSessionCookie(w, r, overTLS(r), token, expires.Time())
 	w.WriteHeader(http.StatusNoContent)
 }
 

@@ -12,12 +12,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// IssueToken makes a join token ("node", "server") or a person's token ("person"), which may be
-// good in one tenant alone. The log keeps a digest.
+// IssueToken makes a join token ("node", "server") or a person's token ("person", or "link" for one
+// sign-in), which may be good in one tenant alone. The log keeps a digest.
 func (s *Service) IssueToken(ctx context.Context, r part.TokenRequest) (string, error) {
 	now := part.Wall()
 	switch r.Kind {
-	case "person":
+	case "person", "link":
 		var rs []identity.Role
 		roles := slices.Clone(r.Roles)
 		for i, role := range roles {
@@ -29,6 +29,12 @@ func (s *Service) IssueToken(ctx context.Context, r part.TokenRequest) (string, 
 			return "", err
 		}
 		issued := state.Command{Actor: r.By, Via: part.Via(ctx), Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: r.Name, Roles: roles, Created: now, Tenant: r.Tenant, By: r.By}}
+		if r.Kind == "link" {
+			if v := s.group.View(); !v.Has(state.FeatureSignInLinks) {
+				return "", part.NotRaisedError(int(state.FeatureSignInLinks), v.Agreed())
+			}
+			issued.Bearer.Link, r.TTL = true, identity.LinkLife
+		}
 		if r.TTL > 0 {
 			issued.Bearer.Expires = now.Add(r.TTL)
 		}
@@ -58,7 +64,7 @@ func (s *Service) IssueToken(ctx context.Context, r part.TokenRequest) (string, 
 		}
 		return s.commitToken(ctx, issued, token.Text())
 	}
-	return "", workload.Errorf(workload.Invalid, "kind %q is not one of node, server, person", r.Kind)
+	return "", workload.Errorf(workload.Invalid, "kind %q is not one of node, server, person, link", r.Kind)
 }
 
 // commitToken commits a token and returns its text.
@@ -91,6 +97,7 @@ func (t tokenStore) Waiting() error {
 func (t tokenStore) Bearer(id string) (identity.BearerRecord, bool) {
 	b, ok := t.group.View().Bearers[id]
 	rec := identity.BearerRecord{ID: b.ID, HashSHA256: b.Hash, Name: b.Name, CreatedAt: int64(b.Created), ExpiresAt: int64(b.Expires), Tenant: b.Tenant, Login: b.Login, Groups: b.Groups}
+	rec.Link, rec.Session = b.Link, b.FromLink != ""
 	for _, r := range b.Roles {
 		rec.Roles = append(rec.Roles, identity.Role(r))
 	}

@@ -27,10 +27,11 @@ func (c Checkup) checkTokens(all []*sluicev1.Token) {
 	c.OK("tokens", "%d; at most one admin token has no expiry", len(all))
 }
 
-// checkExpiringTokens warns of the people and programs whose last token will soon expire. A login has no roles.
+// checkExpiringTokens warns of the people and programs whose last token will soon expire. A login has no roles,
+// and a browser can sign in again.
 func (c Checkup) checkExpiringTokens(all []*sluicev1.Token, now time.Time) {
 	usable := func(t *sluicev1.Token) bool {
-		return t.GetKind() == "person" && t.GetState() == "good" && len(t.GetRoles()) > 0
+		return t.GetKind() == "person" && t.GetState() == "good" && len(t.GetRoles()) > 0 && t.GetSignIn() == ""
 	}
 	expires := func(t *sluicev1.Token) bool { return identity.ExpiresSoon(t.GetCreatedMs(), t.GetExpiresMs(), now) }
 	renewed := map[string]bool{}

@@ -34,7 +34,7 @@ func (s *Service) openPage() error {
 		}
 		conf.GetCertificate = p.get
 	}
-	s.page = tls.NewListener(&limitedListener{Listener: l}, conf)
+	s.page = tls.NewListener(redirectingListener{&limitedListener{Listener: l}}, conf)
 	return nil
 }
 

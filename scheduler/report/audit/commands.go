@@ -190,6 +190,11 @@ func describeCredentials(s *state.State, c state.Command) func(state.Result) []E
 		return fixedEntries(newEntry("enrolled", machineKind(t.Role), c.Consume.Name, "", Field{"token", "", t.ID}, Field{"issued by", "", t.By}))
 	case c.Bearer != nil && c.Bearer.Login:
 		return fixedEntries(newEntry("logged in", "person", c.Bearer.Name, "", Field{"groups", "", strings.Join(c.Bearer.Groups, ", ")}, Field{"expires", "", formatTime(c.Bearer.Expires)}))
+	case c.Bearer != nil && c.Bearer.FromLink != "":
+		fields := append(bearerFields(*c.Bearer, false), Field{"link", "", c.Bearer.FromLink})
+		return fixedEntries(ofTenant(c.Bearer.Tenant, newEntry("logged in", "person", c.Bearer.Name, "", fields...)))
+	case c.Bearer != nil && c.Bearer.Link:
+		return fixedEntries(ofTenant(c.Bearer.Tenant, newEntry("issued", "token", c.Bearer.Name, "a link that signs in once", bearerFields(*c.Bearer, false)...)))
 	case c.Bearer != nil:
 		return fixedEntries(ofTenant(c.Bearer.Tenant, newEntry("issued", "token", c.Bearer.Name, "", bearerFields(*c.Bearer, false)...)))
 	case c.Revoke != nil:
