@@ -83,6 +83,11 @@ http:
     - {selector: sluice.v1.Operator.ListSecrets, get: /api/v1/secrets}
     - {selector: sluice.v1.Operator.DeleteSecret, post: /api/v1/secrets/delete, body: "*"}
     - {selector: sluice.v1.Operator.RotateSecrets, post: /api/v1/secrets/rotate, body: "*"}
+    - {selector: sluice.v1.Operator.ListReceivers, get: /api/v1/receivers}
+    - {selector: sluice.v1.Operator.SetReceiver, post: /api/v1/receivers, body: "*"}
+    - {selector: sluice.v1.Operator.DeleteReceiver, post: /api/v1/receivers/delete, body: "*"}
+    - {selector: sluice.v1.Operator.TestReceiver, post: /api/v1/receivers/test, body: "*"}
+    - {selector: sluice.v1.Operator.FindTelegramChats, post: /api/v1/receivers/chats, body: "*"}
     - {selector: sluice.v1.Operator.RemoveTenant, post: "/api/v1/tenants/{name}/remove", body: "*"}
     - {selector: sluice.v1.Operator.ListAudit, get: /api/v1/audit}
     - {selector: sluice.v1.Operator.GetAuditHead, get: /api/v1/audit/head}

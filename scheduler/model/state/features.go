@@ -144,6 +144,7 @@ const (
 	FeaturePayees           Feature = Version16 // The log holds each ASIC's pools. In a new cluster, unknown accounts need an adoption.
 	FeaturePowerRanges      Feature = Version16 // The log holds the power caps that each device takes, and an ASIC counts in the mode that it shows.
 	FeatureCurtailedWaits   Feature = Version16 // A hosted machine counts as curtailed until the ramp lets it start.
+	FeatureReceivers        Feature = Version16 // The leader also notifies the receivers that admins have set through the API.
 	FeatureMoments          Feature = Version16 // The copy of a running job is its files at one moment.
 	FeatureUnusedDirs       Feature = Version16 // A job is free once all its nodes have reported its checkpoint directory empty.
 	FeatureDeletedFiles     Feature = Version16 // A job's copy in the store is renewed after a person has deleted some of its files.

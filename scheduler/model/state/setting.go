@@ -26,6 +26,9 @@ func (s *State) applySetting(c SettingChanged) Result {
 	if !workload.ValidName(c.Name) {
 		return refuse(workload.Errorf(workload.Invalid, "invalid setting name %q", c.Name))
 	}
+	if err := s.checkReceiver(c); err != nil {
+		return refuse(err)
+	}
 	if s.Settings[c.Name].Index != c.Over {
 		return refuse(workload.Errorf(workload.Conflict, "another server has changed the setting %s meanwhile", c.Name))
 	}
