@@ -14,6 +14,7 @@ http:
     - {selector: sluice.v1.Operator.HoldJob, post: "/api/v1/jobs/{id}/hold"}
     - {selector: sluice.v1.Operator.ReleaseJob, post: "/api/v1/jobs/{id}/release"}
     - {selector: sluice.v1.Operator.RequeueJob, post: "/api/v1/jobs/{id}/requeue"}
+    - {selector: sluice.v1.Operator.PreviewStops, post: /api/v1/stops/preview, body: "*"}
     - {selector: sluice.v1.Operator.UpdateJob, post: "/api/v1/jobs/{id}/update", body: "*"}
     - {selector: sluice.v1.Operator.SignalJob, post: "/api/v1/jobs/{id}/signal", body: "*"}
     - {selector: sluice.v1.Operator.JobLogs, get: "/api/v1/jobs/{id}/logs"}
