@@ -111,6 +111,8 @@ type Device struct {
 	PowerLimit BoardWatts `json:"power_limit,omitempty" since:"13"`
 	// PowerRange says which power caps the device takes.
 	PowerRange PowerRange `json:"power_range,omitzero" since:"16"`
+	// Symptoms are those that have lasted. They change neither its health nor its use.
+	Symptoms Symptoms `json:"symptoms,omitempty" since:"16"`
 	// NodeDraw is its share of its node's own draw. It is zero unless the node states or measures that draw.
 	NodeDraw NodeDraw `json:"node_draw,omitzero" since:"12"`
 }
@@ -189,12 +191,23 @@ type Sample struct {
 	BoardFault string `json:"-"`
 	// FanFault names the stopped fans of a machine that is awake and does not hash. It stays on the node.
 	FanFault string `json:"-"`
+	// FanStopped says that a machine hashes although one of its fans stands still. It stays on the node.
+	FanStopped bool `json:"-"`
 	// RejectRate is the part of its shares that the pool has rejected, from a machine that counts none. It stays on the node.
 	RejectRate PPM `json:"-"`
 	// Verdict is empty if the device should not mine, and from older agents.
 	Verdict Verdict `json:"verdict,omitempty"`
 	// Hot says that the device is near its temperature limit, or was stopped at it.
 	Hot bool `json:"hot,omitempty"`
+	// Symptoms are those of this moment, whether they have lasted or not.
+	Symptoms   Symptoms   `json:"symptoms,omitempty"`
+	HeatLimits HeatLimits `json:"heat_limits,omitzero"`
+	// FanRPM is the speed of an ASIC's slowest fan that turns. It is 0 if unknown.
+	FanRPM int64 `json:"fan_rpm,omitempty"`
+	// PowerTarget is the power limit in an ASIC's settings. It is 0 if unknown.
+	PowerTarget BoardWatts `json:"power_target,omitempty"`
+	// Endpoint is the host and port to which the node has pointed the device's mining program. It may be empty.
+	Endpoint string `json:"endpoint,omitempty"`
 	// Shortfall is what a device with a faulty verdict mines less than usual.
 	Shortfall Shortfall `json:"shortfall,omitzero"`
 	// Age is how many milliseconds before At the oldest figure was measured that

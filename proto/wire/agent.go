@@ -13,7 +13,8 @@ func DeviceToProto(d workload.Device) *pb.Device {
 		Health: string(d.Health), Note: d.Note, Code: d.Code, PacePpm: int64(d.Pace), Foreign: d.Foreign, Island: d.Island, Defies: defianceToProto(d.Defies), Seat: seatToProto(d.Seat),
 		Version: d.Version, Algorithm: d.Algorithm, Partitioned: d.Partitioned, Card: CardToProto(d.Card), NodeDraw: nodeDrawToProto(d.NodeDraw),
 		PowerLimitW: int64(d.PowerLimit), FillOwner: string(d.Fill.Owner), FillWork: d.Fill.Work,
-		Slots: slotsToProto(d.Slots), SlotsUnread: d.Slots == workload.UnreadSlots, PowerRange: powerRangeToProto(d.PowerRange)}
+		Slots: slotsToProto(d.Slots), SlotsUnread: d.Slots == workload.UnreadSlots, PowerRange: powerRangeToProto(d.PowerRange),
+		Symptoms: uint32(d.Symptoms)}
 }
 
 // DeviceFromProto converts a device. What it holds is as trustworthy as the
@@ -24,7 +25,12 @@ func DeviceFromProto(d *pb.Device) workload.Device {
 		Defies: defianceFromProto(d.GetDefies()), Seat: seatFromProto(d.GetSeat()),
 		Version: clip(d.GetVersion()), Algorithm: clip(d.GetAlgorithm()), Partitioned: d.GetPartitioned(), Card: cardFromProto(d.GetCard()), NodeDraw: nodeDrawFromProto(d.GetNodeDraw()),
 		PowerLimit: powerLimitFromProto(d.GetPowerLimitW()), Fill: fillFromProto(d), Slots: slotsFromProto(d),
-		PowerRange: powerRangeFromProto(d.GetPowerRange())}
+		PowerRange: powerRangeFromProto(d.GetPowerRange()), Symptoms: symptomsFromProto(d.GetSymptoms())}
+}
+
+// symptomsFromProto drops the symptoms of a newer agent, which this server could not describe.
+func symptomsFromProto(bits uint32) workload.Symptoms {
+	return workload.Symptoms(bits & uint32(workload.KnownSymptoms))
 }
 
 func powerRangeToProto(r workload.PowerRange) *pb.PowerRange {
@@ -156,7 +162,9 @@ func SampleToProto(s workload.Sample) *pb.Sample {
 	return &pb.Sample{Device: string(s.Device), AtMs: int64(s.At), Watts: int64(s.Watts), MilliC: s.MilliC, UtilisationPpm: int64(s.Utilisation), MemoryUsed: s.MemoryUsed, Vitals: vitalsToProto(s.Vitals),
 		Hashrate: s.Hashrate, Accepted: s.Accepted, Rejected: s.Rejected, ProcessHashrate: s.ProcessHashrate, Sim: s.Sim, AgeMs: s.Age, Pool: s.Pool, NoPool: s.NoPool,
 		UsualHashrate: s.Shortfall.Usual, MissingHashrate: s.Shortfall.Missing, LowSinceMs: int64(s.Shortfall.Since), NodeWatts: int64(s.NodeWatts),
-		Verdict: string(s.Verdict), Hot: s.Hot, BoardsPpm: int64(s.Boards), RatedHashrate: s.Rated}
+		Verdict: string(s.Verdict), Hot: s.Hot, BoardsPpm: int64(s.Boards), RatedHashrate: s.Rated,
+		Symptoms: uint32(s.Symptoms), HotFromMilliC: s.HeatLimits.Core, MemoryHotFromMilliC: s.HeatLimits.Memory, StopAtMilliC: s.HeatLimits.Stop,
+		FanRpm: s.FanRPM, PowerTargetW: int64(s.PowerTarget), Endpoint: s.Endpoint}
 }
 
 // SampleFromProto converts a sample.
@@ -165,9 +173,12 @@ func SampleFromProto(s *pb.Sample) workload.Sample {
 		Utilisation: workload.PPM(s.GetUtilisationPpm()), MemoryUsed: s.GetMemoryUsed(), Hashrate: s.GetHashrate(), Accepted: s.GetAccepted(),
 		Rejected: s.GetRejected(), ProcessHashrate: s.GetProcessHashrate(), Sim: s.GetSim(), Age: max(s.GetAgeMs(), 0), Pool: clip(s.GetPool()), NoPool: s.GetNoPool(),
 		NodeWatts: clampNodeWatts(s.GetNodeWatts()), Verdict: workload.Verdict(clip(s.GetVerdict())), Hot: s.GetHot(),
-		Rated:     max(s.GetRatedHashrate(), -1),
-		Boards:    min(max(workload.PPM(s.GetBoardsPpm()), 0), workload.One),
-		Shortfall: workload.Shortfall{Usual: max(s.GetUsualHashrate(), 0), Missing: max(min(s.GetMissingHashrate(), s.GetUsualHashrate()), 0), Since: workload.Instant(s.GetLowSinceMs())}}
+		Symptoms: symptomsFromProto(s.GetSymptoms()), FanRPM: max(s.GetFanRpm(), 0), Endpoint: clip(s.GetEndpoint()),
+		HeatLimits:  workload.HeatLimits{Core: max(s.GetHotFromMilliC(), 0), Memory: max(s.GetMemoryHotFromMilliC(), 0), Stop: max(s.GetStopAtMilliC(), 0)},
+		PowerTarget: workload.BoardWatts(max(s.GetPowerTargetW(), 0)),
+		Rated:       max(s.GetRatedHashrate(), -1),
+		Boards:      min(max(workload.PPM(s.GetBoardsPpm()), 0), workload.One),
+		Shortfall:   workload.Shortfall{Usual: max(s.GetUsualHashrate(), 0), Missing: max(min(s.GetMissingHashrate(), s.GetUsualHashrate()), 0), Since: workload.Instant(s.GetLowSinceMs())}}
 }
 
 // OpenPlan verifies a plan and that it is meant for this cluster and node. It

@@ -28,6 +28,9 @@ func (s *State) LoggableDevices(devices []workload.Device) []workload.Device {
 		if !s.Has(FeaturePayees) {
 			out[i].Slots, out[i].PowerRange = "", workload.PowerRange{}
 		}
+		if !s.Has(FeatureSymptoms) {
+			out[i].Symptoms = 0
+		}
 		if !s.Has(FeatureFilling) {
 			out[i].Fill = workload.Fill{}
 		}

@@ -143,6 +143,7 @@ const (
 	FeatureNeededReplicas   Feature = Version16 // A plan cannot outrank a replica as spare once its service needs it again.
 	FeaturePayees           Feature = Version16 // The log holds each ASIC's pools. In a new cluster, unknown accounts need an adoption.
 	FeaturePowerRanges      Feature = Version16 // The log holds the power caps that each device takes, and an ASIC counts in the mode that it shows.
+	FeatureSymptoms         Feature = Version16 // The log holds each device's lasting heat, stopped fan and rejected shares.
 	FeatureCurtailedWaits   Feature = Version16 // A hosted machine counts as curtailed until the ramp lets it start.
 	FeatureMoments          Feature = Version16 // The copy of a running job is its files at one moment.
 	FeatureUnusedDirs       Feature = Version16 // A job is free once all its nodes have reported its checkpoint directory empty.
