@@ -1051,6 +1051,7 @@ type Device struct {
 	Slots         []*PoolSlot            `protobuf:"bytes,110,rep,name=slots,proto3" json:"slots,omitempty"`                                  // the pools in an ASIC's settings, the first choice first
 	SlotsUnread   bool                   `protobuf:"varint,111,opt,name=slots_unread,json=slotsUnread,proto3" json:"slots_unread,omitempty"`  // the ASIC has not shown its pools yet
 	PowerRange    *PowerRange            `protobuf:"bytes,112,opt,name=power_range,json=powerRange,proto3" json:"power_range,omitempty"`      // absent if not known
+	Symptoms      uint32                 `protobuf:"varint,120,opt,name=symptoms,proto3" json:"symptoms,omitempty"`                           // those of Sample.symptoms that have lasted
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1265,6 +1266,13 @@ func (x *Device) GetPowerRange() *PowerRange {
 		return x.PowerRange
 	}
 	return nil
+}
+
+func (x *Device) GetSymptoms() uint32 {
+	if x != nil {
+		return x.Symptoms
+	}
+	return 0
 }
 
 // PowerRange says which power caps a device takes.
@@ -2733,8 +2741,16 @@ type Sample struct {
 	Hot             bool   `protobuf:"varint,92,opt,name=hot,proto3" json:"hot,omitempty"`
 	BoardsPpm       int64  `protobuf:"varint,95,opt,name=boards_ppm,json=boardsPpm,proto3" json:"boards_ppm,omitempty"`               // the share of an ASIC's hash boards that work; 0 unless some are dead
 	RatedHashrate   int64  `protobuf:"zigzag64,96,opt,name=rated_hashrate,json=ratedHashrate,proto3" json:"rated_hashrate,omitempty"` // milli-hashes/s that an ASIC says it should reach; 0 = unknown, -1 = its mode holds it lower
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Bits of what is out of range now: 1 core temperature, 2 memory temperature, 4 a stopped fan, 8 rejected shares.
+	Symptoms            uint32 `protobuf:"varint,120,opt,name=symptoms,proto3" json:"symptoms,omitempty"`
+	HotFromMilliC       int64  `protobuf:"varint,121,opt,name=hot_from_milli_c,json=hotFromMilliC,proto3" json:"hot_from_milli_c,omitempty"` // 0 = not known, as in the four fields below
+	MemoryHotFromMilliC int64  `protobuf:"varint,122,opt,name=memory_hot_from_milli_c,json=memoryHotFromMilliC,proto3" json:"memory_hot_from_milli_c,omitempty"`
+	StopAtMilliC        int64  `protobuf:"varint,123,opt,name=stop_at_milli_c,json=stopAtMilliC,proto3" json:"stop_at_milli_c,omitempty"`
+	FanRpm              int64  `protobuf:"varint,124,opt,name=fan_rpm,json=fanRpm,proto3" json:"fan_rpm,omitempty"`                     // of an ASIC's slowest fan that turns
+	PowerTargetW        int64  `protobuf:"varint,125,opt,name=power_target_w,json=powerTargetW,proto3" json:"power_target_w,omitempty"` // the power limit in an ASIC's settings
+	Endpoint            string `protobuf:"bytes,126,opt,name=endpoint,proto3" json:"endpoint,omitempty"`                                // host and port to which the node has pointed the device's mining program
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *Sample) Reset() {
@@ -2926,6 +2942,55 @@ func (x *Sample) GetRatedHashrate() int64 {
 		return x.RatedHashrate
 	}
 	return 0
+}
+
+func (x *Sample) GetSymptoms() uint32 {
+	if x != nil {
+		return x.Symptoms
+	}
+	return 0
+}
+
+func (x *Sample) GetHotFromMilliC() int64 {
+	if x != nil {
+		return x.HotFromMilliC
+	}
+	return 0
+}
+
+func (x *Sample) GetMemoryHotFromMilliC() int64 {
+	if x != nil {
+		return x.MemoryHotFromMilliC
+	}
+	return 0
+}
+
+func (x *Sample) GetStopAtMilliC() int64 {
+	if x != nil {
+		return x.StopAtMilliC
+	}
+	return 0
+}
+
+func (x *Sample) GetFanRpm() int64 {
+	if x != nil {
+		return x.FanRpm
+	}
+	return 0
+}
+
+func (x *Sample) GetPowerTargetW() int64 {
+	if x != nil {
+		return x.PowerTargetW
+	}
+	return 0
+}
+
+func (x *Sample) GetEndpoint() string {
+	if x != nil {
+		return x.Endpoint
+	}
+	return ""
 }
 
 // WorkloadEvent is repeated until acknowledged; seq grows for the life of the
@@ -3950,7 +4015,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\fown_accounts\x18\x01 \x01(\bR\vownAccounts\x12#\n" +
 	"\rpid_namespace\x18\x02 \x01(\bR\fpidNamespace\x12'\n" +
 	"\x0fmount_namespace\x18\x03 \x01(\bR\x0emountNamespace\x12%\n" +
-	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\x8e\x06\n" +
+	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\xaa\x06\n" +
 	"\x06Device\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12\x12\n" +
@@ -3979,7 +4044,8 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x05slots\x18n \x03(\v2\x13.sluice.v1.PoolSlotR\x05slots\x12!\n" +
 	"\fslots_unread\x18o \x01(\bR\vslotsUnread\x126\n" +
 	"\vpower_range\x18p \x01(\v2\x15.sluice.v1.PowerRangeR\n" +
-	"powerRange\"L\n" +
+	"powerRange\x12\x1a\n" +
+	"\bsymptoms\x18x \x01(\rR\bsymptoms\"L\n" +
 	"\n" +
 	"PowerRange\x12\x14\n" +
 	"\x05fixed\x18\x01 \x01(\bR\x05fixed\x12\x13\n" +
@@ -4105,7 +4171,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\asave_ms\x18\x06 \x01(\x03R\x06saveMs\x12\x14\n" +
 	"\x05parts\x18\a \x01(\x05R\x05parts\x12\x12\n" +
 	"\x04held\x18\b \x03(\x05R\x04held\x12\x16\n" +
-	"\x06answer\x18\t \x01(\bR\x06answer\"\xb3\x05\n" +
+	"\x06answer\x18\t \x01(\bR\x06answer\"\xb0\a\n" +
 	"\x06Sample\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +
@@ -4134,7 +4200,14 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x03hot\x18\\ \x01(\bR\x03hot\x12\x1d\n" +
 	"\n" +
 	"boards_ppm\x18_ \x01(\x03R\tboardsPpm\x12%\n" +
-	"\x0erated_hashrate\x18` \x01(\x12R\rratedHashrate\"\xe3\x03\n" +
+	"\x0erated_hashrate\x18` \x01(\x12R\rratedHashrate\x12\x1a\n" +
+	"\bsymptoms\x18x \x01(\rR\bsymptoms\x12'\n" +
+	"\x10hot_from_milli_c\x18y \x01(\x03R\rhotFromMilliC\x124\n" +
+	"\x17memory_hot_from_milli_c\x18z \x01(\x03R\x13memoryHotFromMilliC\x12%\n" +
+	"\x0fstop_at_milli_c\x18{ \x01(\x03R\fstopAtMilliC\x12\x17\n" +
+	"\afan_rpm\x18| \x01(\x03R\x06fanRpm\x12$\n" +
+	"\x0epower_target_w\x18} \x01(\x03R\fpowerTargetW\x12\x1a\n" +
+	"\bendpoint\x18~ \x01(\tR\bendpoint\"\xe3\x03\n" +
 	"\rWorkloadEvent\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +

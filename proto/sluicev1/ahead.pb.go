@@ -39,6 +39,7 @@ type DayCost struct {
 	SampledDays   int64                  `protobuf:"varint,12,opt,name=sampled_days,json=sampledDays,proto3" json:"sampled_days,omitempty"` // the figures are estimated from so many days; 0 = all were decided
 	Assumes       string                 `protobuf:"bytes,13,opt,name=assumes,proto3" json:"assumes,omitempty"`                             // the jobs and the load of services that the figures rest on, in words
 	Text          string                 `protobuf:"bytes,34,opt,name=text,proto3" json:"text,omitempty"`                                   // what the change costs, in words, with its currency and its period
+	ExactPrices   bool                   `protobuf:"varint,35,opt,name=exact_prices,json=exactPrices,proto3" json:"exact_prices,omitempty"` // no price is estimated
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -171,12 +172,20 @@ func (x *DayCost) GetText() string {
 	return ""
 }
 
+func (x *DayCost) GetExactPrices() bool {
+	if x != nil {
+		return x.ExactPrices
+	}
+	return false
+}
+
 // DisplacedJob is a job that runs less because of a change.
 type DisplacedJob struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	GpuMs         int64                  `protobuf:"varint,2,opt,name=gpu_ms,json=gpuMs,proto3" json:"gpu_ms,omitempty"`          // the GPU time that it loses
 	PayMicro      int64                  `protobuf:"varint,3,opt,name=pay_micro,json=payMicro,proto3" json:"pay_micro,omitempty"` // what it pays less
+	Queued        bool                   `protobuf:"varint,4,opt,name=queued,proto3" json:"queued,omitempty"`                     // it does not run now, so the change only delays it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -230,6 +239,13 @@ func (x *DisplacedJob) GetPayMicro() int64 {
 		return x.PayMicro
 	}
 	return 0
+}
+
+func (x *DisplacedJob) GetQueued() bool {
+	if x != nil {
+		return x.Queued
+	}
+	return false
 }
 
 // TargetOutcome is the share that a target has over a period.
@@ -1921,7 +1937,7 @@ var File_sluice_v1_ahead_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\n" +
-	"\x15sluice/v1/ahead.proto\x12\tsluice.v1\x1a\x17sluice/v1/options.proto\"\xa2\x03\n" +
+	"\x15sluice/v1/ahead.proto\x12\tsluice.v1\x1a\x17sluice/v1/options.proto\"\xc5\x03\n" +
 	"\aDayCost\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x12\n" +
 	"\x04cost\x18\x02 \x01(\x03R\x04cost\x12\x14\n" +
@@ -1937,11 +1953,13 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\x04path\x18\v \x01(\bR\x04path\x12!\n" +
 	"\fsampled_days\x18\f \x01(\x03R\vsampledDays\x12\x18\n" +
 	"\aassumes\x18\r \x01(\tR\aassumes\x12\x12\n" +
-	"\x04text\x18\" \x01(\tR\x04text\"T\n" +
+	"\x04text\x18\" \x01(\tR\x04text\x12!\n" +
+	"\fexact_prices\x18# \x01(\bR\vexactPrices\"l\n" +
 	"\fDisplacedJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x15\n" +
 	"\x06gpu_ms\x18\x02 \x01(\x03R\x05gpuMs\x12\x1b\n" +
-	"\tpay_micro\x18\x03 \x01(\x03R\bpayMicro\"\xad\x02\n" +
+	"\tpay_micro\x18\x03 \x01(\x03R\bpayMicro\x12\x16\n" +
+	"\x06queued\x18\x04 \x01(\bR\x06queued\"\xad\x02\n" +
 	"\rTargetOutcome\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bmean_ppm\x18\x02 \x01(\x03R\ameanPpm\x12\x19\n" +

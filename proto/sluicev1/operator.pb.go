@@ -220,13 +220,19 @@ type Status struct {
 	// unstored_orders is empty: the log is the home of orders, and none waits for etcd.
 	UnstoredOrders []string  `protobuf:"bytes,26,rep,name=unstored_orders,json=unstoredOrders,proto3" json:"unstored_orders,omitempty"`
 	Budgets        []*Budget `protobuf:"bytes,27,rep,name=budgets,proto3" json:"budgets,omitempty"`
+	InUse          *InUse    `protobuf:"bytes,140,opt,name=in_use,json=inUse,proto3" json:"in_use,omitempty"` // absent for a caller who is confined to tenants
+	Small          bool      `protobuf:"varint,141,opt,name=small,proto3" json:"small,omitempty"`             // it has one site, no tenants and at most 50 devices, so the dashboard shows money by the day
 	// feeds_failing are the feeds that cannot be read now.
 	FeedsFailing []*FeedFault `protobuf:"bytes,40,rep,name=feeds_failing,json=feedsFailing,proto3" json:"feeds_failing,omitempty"`
+	// unnotified lists those of the severities critical and warning of which Sluice tells no receiver.
+	Unnotified       []string `protobuf:"bytes,160,rep,name=unnotified,proto3" json:"unnotified,omitempty"`
+	NotificationsOff bool     `protobuf:"varint,161,opt,name=notifications_off,json=notificationsOff,proto3" json:"notifications_off,omitempty"` // A server's --notify none has turned all receivers off.
 	// tenants are those of a caller who sees nothing of other tenants: power, prices and money are left out.
 	Tenants    []string         `protobuf:"bytes,90,rep,name=tenants,proto3" json:"tenants,omitempty"`
 	Hashprices []*CoinHashprice `protobuf:"bytes,60,rep,name=hashprices,proto3" json:"hashprices,omitempty"`
 	// gain_micro_per_hour is what the plan nets above the hall without Sluice, whose ASICs mine while
-	// it pays and whose GPUs run jobs or idle. It is unset until every server is upgraded.
+	// it pays and whose GPUs run jobs or idle. A GPU that measures a miner counts as idle in both, as its
+	// revenue is not known yet. The gain is unset until every server is upgraded.
 	GainMicroPerHour *int64        `protobuf:"varint,70,opt,name=gain_micro_per_hour,json=gainMicroPerHour,proto3,oneof" json:"gain_micro_per_hour,omitempty"`
 	Drains           []*DrainGroup `protobuf:"bytes,100,rep,name=drains,proto3" json:"drains,omitempty"`
 	Hashrates        []*Hashrate   `protobuf:"bytes,101,rep,name=hashrates,proto3" json:"hashrates,omitempty"`
@@ -460,11 +466,39 @@ func (x *Status) GetBudgets() []*Budget {
 	return nil
 }
 
+func (x *Status) GetInUse() *InUse {
+	if x != nil {
+		return x.InUse
+	}
+	return nil
+}
+
+func (x *Status) GetSmall() bool {
+	if x != nil {
+		return x.Small
+	}
+	return false
+}
+
 func (x *Status) GetFeedsFailing() []*FeedFault {
 	if x != nil {
 		return x.FeedsFailing
 	}
 	return nil
+}
+
+func (x *Status) GetUnnotified() []string {
+	if x != nil {
+		return x.Unnotified
+	}
+	return nil
+}
+
+func (x *Status) GetNotificationsOff() bool {
+	if x != nil {
+		return x.NotificationsOff
+	}
+	return false
 }
 
 func (x *Status) GetTenants() []string {
@@ -989,6 +1023,99 @@ func (x *Server) GetVoter() bool {
 	return false
 }
 
+// InUse says which optional features a cluster uses, so that the dashboard can leave out the others.
+type InUse struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Tenants        bool                   `protobuf:"varint,1,opt,name=tenants,proto3" json:"tenants,omitempty"`                                  // the policy has a Tenant, or once had one
+	Statements     bool                   `protobuf:"varint,2,opt,name=statements,proto3" json:"statements,omitempty"`                            // there are tenants, or statements
+	Targets        bool                   `protobuf:"varint,3,opt,name=targets,proto3" json:"targets,omitempty"`                                  // the policy has a target, or the books remember one
+	DemandCharges  bool                   `protobuf:"varint,4,opt,name=demand_charges,json=demandCharges,proto3" json:"demand_charges,omitempty"` // a site pays for its peak or a fixed fee
+	Jobs           bool                   `protobuf:"varint,5,opt,name=jobs,proto3" json:"jobs,omitempty"`                                        // a job has been submitted
+	Services       bool                   `protobuf:"varint,6,opt,name=services,proto3" json:"services,omitempty"`
+	DemandResponse bool                   `protobuf:"varint,7,opt,name=demand_response,json=demandResponse,proto3" json:"demand_response,omitempty"` // the policy has a Signal or a Calendar
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *InUse) Reset() {
+	*x = InUse{}
+	mi := &file_sluice_v1_operator_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InUse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InUse) ProtoMessage() {}
+
+func (x *InUse) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_operator_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InUse.ProtoReflect.Descriptor instead.
+func (*InUse) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *InUse) GetTenants() bool {
+	if x != nil {
+		return x.Tenants
+	}
+	return false
+}
+
+func (x *InUse) GetStatements() bool {
+	if x != nil {
+		return x.Statements
+	}
+	return false
+}
+
+func (x *InUse) GetTargets() bool {
+	if x != nil {
+		return x.Targets
+	}
+	return false
+}
+
+func (x *InUse) GetDemandCharges() bool {
+	if x != nil {
+		return x.DemandCharges
+	}
+	return false
+}
+
+func (x *InUse) GetJobs() bool {
+	if x != nil {
+		return x.Jobs
+	}
+	return false
+}
+
+func (x *InUse) GetServices() bool {
+	if x != nil {
+		return x.Services
+	}
+	return false
+}
+
+func (x *InUse) GetDemandResponse() bool {
+	if x != nil {
+		return x.DemandResponse
+	}
+	return false
+}
+
 type DeviceCounts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Total         int64                  `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"`
@@ -1004,7 +1131,7 @@ type DeviceCounts struct {
 
 func (x *DeviceCounts) Reset() {
 	*x = DeviceCounts{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[9]
+	mi := &file_sluice_v1_operator_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1016,7 +1143,7 @@ func (x *DeviceCounts) String() string {
 func (*DeviceCounts) ProtoMessage() {}
 
 func (x *DeviceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[9]
+	mi := &file_sluice_v1_operator_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1029,7 +1156,7 @@ func (x *DeviceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceCounts.ProtoReflect.Descriptor instead.
 func (*DeviceCounts) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeviceCounts) GetTotal() int64 {
@@ -1091,7 +1218,7 @@ type PowerNow struct {
 
 func (x *PowerNow) Reset() {
 	*x = PowerNow{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[10]
+	mi := &file_sluice_v1_operator_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1103,7 +1230,7 @@ func (x *PowerNow) String() string {
 func (*PowerNow) ProtoMessage() {}
 
 func (x *PowerNow) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[10]
+	mi := &file_sluice_v1_operator_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1116,7 +1243,7 @@ func (x *PowerNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerNow.ProtoReflect.Descriptor instead.
 func (*PowerNow) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PowerNow) GetNow() int64 {
@@ -1149,7 +1276,7 @@ type MoneyPerHour struct {
 
 func (x *MoneyPerHour) Reset() {
 	*x = MoneyPerHour{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[11]
+	mi := &file_sluice_v1_operator_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1161,7 +1288,7 @@ func (x *MoneyPerHour) String() string {
 func (*MoneyPerHour) ProtoMessage() {}
 
 func (x *MoneyPerHour) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[11]
+	mi := &file_sluice_v1_operator_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1301,7 @@ func (x *MoneyPerHour) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyPerHour.ProtoReflect.Descriptor instead.
 func (*MoneyPerHour) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *MoneyPerHour) GetRevenue() int64 {
@@ -1243,7 +1370,7 @@ type PlanSummary struct {
 
 func (x *PlanSummary) Reset() {
 	*x = PlanSummary{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[12]
+	mi := &file_sluice_v1_operator_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1382,7 @@ func (x *PlanSummary) String() string {
 func (*PlanSummary) ProtoMessage() {}
 
 func (x *PlanSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[12]
+	mi := &file_sluice_v1_operator_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1395,7 @@ func (x *PlanSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanSummary.ProtoReflect.Descriptor instead.
 func (*PlanSummary) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PlanSummary) GetGapPpm() int64 {
@@ -1345,7 +1472,7 @@ type JobCounts struct {
 
 func (x *JobCounts) Reset() {
 	*x = JobCounts{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[13]
+	mi := &file_sluice_v1_operator_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1357,7 +1484,7 @@ func (x *JobCounts) String() string {
 func (*JobCounts) ProtoMessage() {}
 
 func (x *JobCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[13]
+	mi := &file_sluice_v1_operator_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1370,7 +1497,7 @@ func (x *JobCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobCounts.ProtoReflect.Descriptor instead.
 func (*JobCounts) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *JobCounts) GetQueued() int64 {
@@ -1413,7 +1540,7 @@ type Quote struct {
 
 func (x *Quote) Reset() {
 	*x = Quote{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[14]
+	mi := &file_sluice_v1_operator_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1425,7 +1552,7 @@ func (x *Quote) String() string {
 func (*Quote) ProtoMessage() {}
 
 func (x *Quote) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[14]
+	mi := &file_sluice_v1_operator_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1438,7 +1565,7 @@ func (x *Quote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quote.ProtoReflect.Descriptor instead.
 func (*Quote) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Quote) GetFeed() string {
@@ -1534,7 +1661,7 @@ type CoinHashprice struct {
 
 func (x *CoinHashprice) Reset() {
 	*x = CoinHashprice{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[15]
+	mi := &file_sluice_v1_operator_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1546,7 +1673,7 @@ func (x *CoinHashprice) String() string {
 func (*CoinHashprice) ProtoMessage() {}
 
 func (x *CoinHashprice) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[15]
+	mi := &file_sluice_v1_operator_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1559,7 +1686,7 @@ func (x *CoinHashprice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CoinHashprice.ProtoReflect.Descriptor instead.
 func (*CoinHashprice) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CoinHashprice) GetCoin() string {
@@ -1630,7 +1757,7 @@ type Conversion struct {
 
 func (x *Conversion) Reset() {
 	*x = Conversion{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[16]
+	mi := &file_sluice_v1_operator_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1642,7 +1769,7 @@ func (x *Conversion) String() string {
 func (*Conversion) ProtoMessage() {}
 
 func (x *Conversion) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[16]
+	mi := &file_sluice_v1_operator_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1655,7 +1782,7 @@ func (x *Conversion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conversion.ProtoReflect.Descriptor instead.
 func (*Conversion) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Conversion) GetCurrency() string {
@@ -1743,7 +1870,7 @@ type FeedFault struct {
 
 func (x *FeedFault) Reset() {
 	*x = FeedFault{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[17]
+	mi := &file_sluice_v1_operator_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1755,7 +1882,7 @@ func (x *FeedFault) String() string {
 func (*FeedFault) ProtoMessage() {}
 
 func (x *FeedFault) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[17]
+	mi := &file_sluice_v1_operator_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1768,7 +1895,7 @@ func (x *FeedFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedFault.ProtoReflect.Descriptor instead.
 func (*FeedFault) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FeedFault) GetFeed() string {
@@ -1822,7 +1949,7 @@ type CheckFeedRequest struct {
 
 func (x *CheckFeedRequest) Reset() {
 	*x = CheckFeedRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[18]
+	mi := &file_sluice_v1_operator_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1834,7 +1961,7 @@ func (x *CheckFeedRequest) String() string {
 func (*CheckFeedRequest) ProtoMessage() {}
 
 func (x *CheckFeedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[18]
+	mi := &file_sluice_v1_operator_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1847,7 +1974,7 @@ func (x *CheckFeedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckFeedRequest.ProtoReflect.Descriptor instead.
 func (*CheckFeedRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CheckFeedRequest) GetName() string {
@@ -1873,7 +2000,7 @@ type FeedSeries struct {
 
 func (x *FeedSeries) Reset() {
 	*x = FeedSeries{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[19]
+	mi := &file_sluice_v1_operator_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1885,7 +2012,7 @@ func (x *FeedSeries) String() string {
 func (*FeedSeries) ProtoMessage() {}
 
 func (x *FeedSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[19]
+	mi := &file_sluice_v1_operator_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1898,7 +2025,7 @@ func (x *FeedSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedSeries.ProtoReflect.Descriptor instead.
 func (*FeedSeries) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FeedSeries) GetSource() string {
@@ -1960,7 +2087,7 @@ type FeedPoint struct {
 
 func (x *FeedPoint) Reset() {
 	*x = FeedPoint{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[20]
+	mi := &file_sluice_v1_operator_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1972,7 +2099,7 @@ func (x *FeedPoint) String() string {
 func (*FeedPoint) ProtoMessage() {}
 
 func (x *FeedPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[20]
+	mi := &file_sluice_v1_operator_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1985,7 +2112,7 @@ func (x *FeedPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedPoint.ProtoReflect.Descriptor instead.
 func (*FeedPoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FeedPoint) GetAtMs() int64 {
@@ -2011,7 +2138,7 @@ type ListCoinsRequest struct {
 
 func (x *ListCoinsRequest) Reset() {
 	*x = ListCoinsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[21]
+	mi := &file_sluice_v1_operator_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2023,7 +2150,7 @@ func (x *ListCoinsRequest) String() string {
 func (*ListCoinsRequest) ProtoMessage() {}
 
 func (x *ListCoinsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[21]
+	mi := &file_sluice_v1_operator_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2036,7 +2163,7 @@ func (x *ListCoinsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCoinsRequest.ProtoReflect.Descriptor instead.
 func (*ListCoinsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListCoinsRequest) GetFetch() bool {
@@ -2058,7 +2185,7 @@ type ListCoinsResponse struct {
 
 func (x *ListCoinsResponse) Reset() {
 	*x = ListCoinsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[22]
+	mi := &file_sluice_v1_operator_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2070,7 +2197,7 @@ func (x *ListCoinsResponse) String() string {
 func (*ListCoinsResponse) ProtoMessage() {}
 
 func (x *ListCoinsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[22]
+	mi := &file_sluice_v1_operator_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2083,7 +2210,7 @@ func (x *ListCoinsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCoinsResponse.ProtoReflect.Descriptor instead.
 func (*ListCoinsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListCoinsResponse) GetCoins() []*ListedCoin {
@@ -2124,7 +2251,7 @@ type ListedCoin struct {
 
 func (x *ListedCoin) Reset() {
 	*x = ListedCoin{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[23]
+	mi := &file_sluice_v1_operator_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2136,7 +2263,7 @@ func (x *ListedCoin) String() string {
 func (*ListedCoin) ProtoMessage() {}
 
 func (x *ListedCoin) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[23]
+	mi := &file_sluice_v1_operator_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2149,7 +2276,7 @@ func (x *ListedCoin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedCoin.ProtoReflect.Descriptor instead.
 func (*ListedCoin) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListedCoin) GetId() string {
@@ -2219,7 +2346,7 @@ type CoinAdvice struct {
 
 func (x *CoinAdvice) Reset() {
 	*x = CoinAdvice{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[24]
+	mi := &file_sluice_v1_operator_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2231,7 +2358,7 @@ func (x *CoinAdvice) String() string {
 func (*CoinAdvice) ProtoMessage() {}
 
 func (x *CoinAdvice) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[24]
+	mi := &file_sluice_v1_operator_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2244,7 +2371,7 @@ func (x *CoinAdvice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CoinAdvice.ProtoReflect.Descriptor instead.
 func (*CoinAdvice) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CoinAdvice) GetId() string {
@@ -2302,7 +2429,7 @@ type TargetStatus struct {
 
 func (x *TargetStatus) Reset() {
 	*x = TargetStatus{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[25]
+	mi := &file_sluice_v1_operator_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2314,7 +2441,7 @@ func (x *TargetStatus) String() string {
 func (*TargetStatus) ProtoMessage() {}
 
 func (x *TargetStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[25]
+	mi := &file_sluice_v1_operator_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2327,7 +2454,7 @@ func (x *TargetStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetStatus.ProtoReflect.Descriptor instead.
 func (*TargetStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *TargetStatus) GetName() string {
@@ -2492,7 +2619,7 @@ type ListTargetsRequest struct {
 
 func (x *ListTargetsRequest) Reset() {
 	*x = ListTargetsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[26]
+	mi := &file_sluice_v1_operator_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2504,7 +2631,7 @@ func (x *ListTargetsRequest) String() string {
 func (*ListTargetsRequest) ProtoMessage() {}
 
 func (x *ListTargetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[26]
+	mi := &file_sluice_v1_operator_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2517,7 +2644,7 @@ func (x *ListTargetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTargetsRequest.ProtoReflect.Descriptor instead.
 func (*ListTargetsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{26}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{27}
 }
 
 type ListTargetsResponse struct {
@@ -2532,7 +2659,7 @@ type ListTargetsResponse struct {
 
 func (x *ListTargetsResponse) Reset() {
 	*x = ListTargetsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[27]
+	mi := &file_sluice_v1_operator_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2544,7 +2671,7 @@ func (x *ListTargetsResponse) String() string {
 func (*ListTargetsResponse) ProtoMessage() {}
 
 func (x *ListTargetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[27]
+	mi := &file_sluice_v1_operator_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2557,7 +2684,7 @@ func (x *ListTargetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTargetsResponse.ProtoReflect.Descriptor instead.
 func (*ListTargetsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListTargetsResponse) GetTargets() []*TargetStatus {
@@ -2598,7 +2725,7 @@ type GetTargetHistoryRequest struct {
 
 func (x *GetTargetHistoryRequest) Reset() {
 	*x = GetTargetHistoryRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[28]
+	mi := &file_sluice_v1_operator_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2610,7 +2737,7 @@ func (x *GetTargetHistoryRequest) String() string {
 func (*GetTargetHistoryRequest) ProtoMessage() {}
 
 func (x *GetTargetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[28]
+	mi := &file_sluice_v1_operator_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2623,7 +2750,7 @@ func (x *GetTargetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTargetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetTargetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{28}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetTargetHistoryRequest) GetName() string {
@@ -2652,7 +2779,7 @@ type TargetHistory struct {
 
 func (x *TargetHistory) Reset() {
 	*x = TargetHistory{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[29]
+	mi := &file_sluice_v1_operator_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2664,7 +2791,7 @@ func (x *TargetHistory) String() string {
 func (*TargetHistory) ProtoMessage() {}
 
 func (x *TargetHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[29]
+	mi := &file_sluice_v1_operator_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2677,7 +2804,7 @@ func (x *TargetHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetHistory.ProtoReflect.Descriptor instead.
 func (*TargetHistory) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{29}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TargetHistory) GetName() string {
@@ -2732,7 +2859,7 @@ type TargetDay struct {
 
 func (x *TargetDay) Reset() {
 	*x = TargetDay{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[30]
+	mi := &file_sluice_v1_operator_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2744,7 +2871,7 @@ func (x *TargetDay) String() string {
 func (*TargetDay) ProtoMessage() {}
 
 func (x *TargetDay) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[30]
+	mi := &file_sluice_v1_operator_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2757,7 +2884,7 @@ func (x *TargetDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetDay.ProtoReflect.Descriptor instead.
 func (*TargetDay) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{30}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TargetDay) GetDate() string {
@@ -2870,7 +2997,7 @@ type TargetMiss struct {
 
 func (x *TargetMiss) Reset() {
 	*x = TargetMiss{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[31]
+	mi := &file_sluice_v1_operator_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2882,7 +3009,7 @@ func (x *TargetMiss) String() string {
 func (*TargetMiss) ProtoMessage() {}
 
 func (x *TargetMiss) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[31]
+	mi := &file_sluice_v1_operator_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2895,7 +3022,7 @@ func (x *TargetMiss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetMiss.ProtoReflect.Descriptor instead.
 func (*TargetMiss) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{31}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TargetMiss) GetLimit() string {
@@ -2928,7 +3055,7 @@ type ExplainTargetRequest struct {
 
 func (x *ExplainTargetRequest) Reset() {
 	*x = ExplainTargetRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[32]
+	mi := &file_sluice_v1_operator_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2940,7 +3067,7 @@ func (x *ExplainTargetRequest) String() string {
 func (*ExplainTargetRequest) ProtoMessage() {}
 
 func (x *ExplainTargetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[32]
+	mi := &file_sluice_v1_operator_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2953,7 +3080,7 @@ func (x *ExplainTargetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTargetRequest.ProtoReflect.Descriptor instead.
 func (*ExplainTargetRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{32}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ExplainTargetRequest) GetName() string {
@@ -2977,7 +3104,7 @@ type TargetExplanation struct {
 
 func (x *TargetExplanation) Reset() {
 	*x = TargetExplanation{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[33]
+	mi := &file_sluice_v1_operator_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2989,7 +3116,7 @@ func (x *TargetExplanation) String() string {
 func (*TargetExplanation) ProtoMessage() {}
 
 func (x *TargetExplanation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[33]
+	mi := &file_sluice_v1_operator_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3002,7 +3129,7 @@ func (x *TargetExplanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetExplanation.ProtoReflect.Descriptor instead.
 func (*TargetExplanation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{33}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *TargetExplanation) GetTarget() *TargetStatus {
@@ -3063,7 +3190,7 @@ type TargetStake struct {
 
 func (x *TargetStake) Reset() {
 	*x = TargetStake{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[34]
+	mi := &file_sluice_v1_operator_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3075,7 +3202,7 @@ func (x *TargetStake) String() string {
 func (*TargetStake) ProtoMessage() {}
 
 func (x *TargetStake) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[34]
+	mi := &file_sluice_v1_operator_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3088,7 +3215,7 @@ func (x *TargetStake) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetStake.ProtoReflect.Descriptor instead.
 func (*TargetStake) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{34}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *TargetStake) GetTarget() string {
@@ -3157,7 +3284,7 @@ type TargetDate struct {
 
 func (x *TargetDate) Reset() {
 	*x = TargetDate{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[35]
+	mi := &file_sluice_v1_operator_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3169,7 +3296,7 @@ func (x *TargetDate) String() string {
 func (*TargetDate) ProtoMessage() {}
 
 func (x *TargetDate) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[35]
+	mi := &file_sluice_v1_operator_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3182,7 +3309,7 @@ func (x *TargetDate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetDate.ProtoReflect.Descriptor instead.
 func (*TargetDate) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{35}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TargetDate) GetTarget() string {
@@ -3291,7 +3418,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[36]
+	mi := &file_sluice_v1_operator_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3303,7 +3430,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[36]
+	mi := &file_sluice_v1_operator_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3316,7 +3443,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{36}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{37}
 }
 
 type ListNodesResponse struct {
@@ -3328,7 +3455,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[37]
+	mi := &file_sluice_v1_operator_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3340,7 +3467,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[37]
+	mi := &file_sluice_v1_operator_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3353,7 +3480,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{37}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -3389,7 +3516,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[38]
+	mi := &file_sluice_v1_operator_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3401,7 +3528,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[38]
+	mi := &file_sluice_v1_operator_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3414,7 +3541,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{38}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Node) GetId() string {
@@ -3556,7 +3683,7 @@ type NodeGpus struct {
 
 func (x *NodeGpus) Reset() {
 	*x = NodeGpus{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[39]
+	mi := &file_sluice_v1_operator_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3568,7 +3695,7 @@ func (x *NodeGpus) String() string {
 func (*NodeGpus) ProtoMessage() {}
 
 func (x *NodeGpus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[39]
+	mi := &file_sluice_v1_operator_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3581,7 +3708,7 @@ func (x *NodeGpus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeGpus.ProtoReflect.Descriptor instead.
 func (*NodeGpus) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{39}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *NodeGpus) GetModel() string {
@@ -3627,7 +3754,7 @@ type NodeDriver struct {
 
 func (x *NodeDriver) Reset() {
 	*x = NodeDriver{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[40]
+	mi := &file_sluice_v1_operator_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3639,7 +3766,7 @@ func (x *NodeDriver) String() string {
 func (*NodeDriver) ProtoMessage() {}
 
 func (x *NodeDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[40]
+	mi := &file_sluice_v1_operator_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3652,7 +3779,7 @@ func (x *NodeDriver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDriver.ProtoReflect.Descriptor instead.
 func (*NodeDriver) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{40}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *NodeDriver) GetDriver() string {
@@ -3706,7 +3833,7 @@ type ListGpusRequest struct {
 
 func (x *ListGpusRequest) Reset() {
 	*x = ListGpusRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[41]
+	mi := &file_sluice_v1_operator_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3718,7 +3845,7 @@ func (x *ListGpusRequest) String() string {
 func (*ListGpusRequest) ProtoMessage() {}
 
 func (x *ListGpusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[41]
+	mi := &file_sluice_v1_operator_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3731,7 +3858,7 @@ func (x *ListGpusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGpusRequest.ProtoReflect.Descriptor instead.
 func (*ListGpusRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{41}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListGpusRequest) GetNode() string {
@@ -3753,7 +3880,7 @@ type ListGpusResponse struct {
 
 func (x *ListGpusResponse) Reset() {
 	*x = ListGpusResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[42]
+	mi := &file_sluice_v1_operator_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3765,7 +3892,7 @@ func (x *ListGpusResponse) String() string {
 func (*ListGpusResponse) ProtoMessage() {}
 
 func (x *ListGpusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[42]
+	mi := &file_sluice_v1_operator_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3778,7 +3905,7 @@ func (x *ListGpusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGpusResponse.ProtoReflect.Descriptor instead.
 func (*ListGpusResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{42}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListGpusResponse) GetGpus() []*Gpu {
@@ -3853,7 +3980,7 @@ type Gpu struct {
 	Address         string `protobuf:"bytes,70,opt,name=address,proto3" json:"address,omitempty"`
 	Mac             string `protobuf:"bytes,71,opt,name=mac,proto3" json:"mac,omitempty"`
 	Place           string `protobuf:"bytes,72,opt,name=place,proto3" json:"place,omitempty"`                                             // within the rack, as people write it
-	Pool            string `protobuf:"bytes,73,opt,name=pool,proto3" json:"pool,omitempty"`                                               // host and port that it works for by its own account
+	Pool            string `protobuf:"bytes,73,opt,name=pool,proto3" json:"pool,omitempty"`                                               // host and port that it mines for: by its own account, or else by its miner's order
 	BoardWatts      int64  `protobuf:"varint,74,opt,name=board_watts,json=boardWatts,proto3" json:"board_watts,omitempty"`                // as measured; -1 = nobody does
 	ProfileHashrate int64  `protobuf:"varint,75,opt,name=profile_hashrate,json=profileHashrate,proto3" json:"profile_hashrate,omitempty"` // milli-hashes/s of its model's profile for what it mines; 0 = none
 	ProfileWatts    int64  `protobuf:"varint,76,opt,name=profile_watts,json=profileWatts,proto3" json:"profile_watts,omitempty"`          // at the board, likewise
@@ -3867,8 +3994,8 @@ type Gpu struct {
 	// Whether it delivers: starting | delivers | low | nothing | no-pool | unknown; empty unless it should mine.
 	Verdict string      `protobuf:"bytes,91,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	Hot     bool        `protobuf:"varint,92,opt,name=hot,proto3" json:"hot,omitempty"`                         // it is near its temperature limit, or was stopped at it
-	Cooling *GpuCooling `protobuf:"bytes,101,opt,name=cooling,proto3" json:"cooling,omitempty"`                 // absent if the driver reports neither figure
-	Trouble string      `protobuf:"bytes,102,opt,name=trouble,proto3" json:"trouble,omitempty"`                 // the first thing that is wrong with it, in words; empty if nothing is
+	Cooling *GpuCooling `protobuf:"bytes,101,opt,name=cooling,proto3" json:"cooling,omitempty"`                 // absent if the driver reports none of its figures
+	Trouble string      `protobuf:"bytes,102,opt,name=trouble,proto3" json:"trouble,omitempty"`                 // what its worst incident says of it, in short; empty unless an incident above info names it
 	Owner   string      `protobuf:"bytes,103,opt,name=owner,proto3" json:"owner,omitempty"`                     // the customer whose machine it is
 	Purpose string      `protobuf:"bytes,170,opt,name=purpose,proto3" json:"purpose,omitempty"`                 // serving | lent, if its job is a service's replica; otherwise empty
 	OwnWork bool        `protobuf:"varint,180,opt,name=own_work,json=ownWork,proto3" json:"own_work,omitempty"` // its job is the owner's own work, which has no price
@@ -3877,13 +4004,20 @@ type Gpu struct {
 	Worker         string     `protobuf:"bytes,191,opt,name=worker,proto3" json:"worker,omitempty"`
 	Pools          []*GpuPool `protobuf:"bytes,192,rep,name=pools,proto3" json:"pools,omitempty"`                                          // the pools in an ASIC's settings, the first choice first
 	AwaitsAdoption bool       `protobuf:"varint,193,opt,name=awaits_adoption,json=awaitsAdoption,proto3" json:"awaits_adoption,omitempty"` // Sluice leaves its pools alone until a person calls AdoptDevices
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The figures that are out of range now, even if they have not lasted long enough for an incident:
+	// hashrate | temperature | memory-temperature | fan | power | shares | pool.
+	OutOfRange    []string `protobuf:"bytes,200,rep,name=out_of_range,json=outOfRange,proto3" json:"out_of_range,omitempty"`
+	Incident      string   `protobuf:"bytes,201,opt,name=incident,proto3" json:"incident,omitempty"`                                     // the key of the incident behind trouble; empty if trouble is
+	Severity      string   `protobuf:"bytes,202,opt,name=severity,proto3" json:"severity,omitempty"`                                     // of that incident: critical | warning
+	HotFromMilliC int64    `protobuf:"varint,203,opt,name=hot_from_milli_c,json=hotFromMilliC,proto3" json:"hot_from_milli_c,omitempty"` // the core temperature from which it counts as hot; 0 = not known
+	PowerLimitW   int64    `protobuf:"varint,204,opt,name=power_limit_w,json=powerLimitW,proto3" json:"power_limit_w,omitempty"`         // the limit in force, at the board; 0 = not known
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Gpu) Reset() {
 	*x = Gpu{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[43]
+	mi := &file_sluice_v1_operator_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3895,7 +4029,7 @@ func (x *Gpu) String() string {
 func (*Gpu) ProtoMessage() {}
 
 func (x *Gpu) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[43]
+	mi := &file_sluice_v1_operator_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3908,7 +4042,7 @@ func (x *Gpu) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gpu.ProtoReflect.Descriptor instead.
 func (*Gpu) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{43}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Gpu) GetId() string {
@@ -4352,6 +4486,41 @@ func (x *Gpu) GetAwaitsAdoption() bool {
 	return false
 }
 
+func (x *Gpu) GetOutOfRange() []string {
+	if x != nil {
+		return x.OutOfRange
+	}
+	return nil
+}
+
+func (x *Gpu) GetIncident() string {
+	if x != nil {
+		return x.Incident
+	}
+	return ""
+}
+
+func (x *Gpu) GetSeverity() string {
+	if x != nil {
+		return x.Severity
+	}
+	return ""
+}
+
+func (x *Gpu) GetHotFromMilliC() int64 {
+	if x != nil {
+		return x.HotFromMilliC
+	}
+	return 0
+}
+
+func (x *Gpu) GetPowerLimitW() int64 {
+	if x != nil {
+		return x.PowerLimitW
+	}
+	return 0
+}
+
 // GpuPool is one entry in an ASIC's list of pools.
 type GpuPool struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -4368,7 +4537,7 @@ type GpuPool struct {
 
 func (x *GpuPool) Reset() {
 	*x = GpuPool{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[44]
+	mi := &file_sluice_v1_operator_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4380,7 +4549,7 @@ func (x *GpuPool) String() string {
 func (*GpuPool) ProtoMessage() {}
 
 func (x *GpuPool) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[44]
+	mi := &file_sluice_v1_operator_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4393,7 +4562,7 @@ func (x *GpuPool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuPool.ProtoReflect.Descriptor instead.
 func (*GpuPool) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{44}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GpuPool) GetPool() string {
@@ -4443,7 +4612,7 @@ type Defies struct {
 
 func (x *Defies) Reset() {
 	*x = Defies{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[45]
+	mi := &file_sluice_v1_operator_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4455,7 +4624,7 @@ func (x *Defies) String() string {
 func (*Defies) ProtoMessage() {}
 
 func (x *Defies) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[45]
+	mi := &file_sluice_v1_operator_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4468,7 +4637,7 @@ func (x *Defies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Defies.ProtoReflect.Descriptor instead.
 func (*Defies) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{45}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Defies) GetCause() string {
@@ -4515,7 +4684,7 @@ type MiningFailure struct {
 
 func (x *MiningFailure) Reset() {
 	*x = MiningFailure{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[46]
+	mi := &file_sluice_v1_operator_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4527,7 +4696,7 @@ func (x *MiningFailure) String() string {
 func (*MiningFailure) ProtoMessage() {}
 
 func (x *MiningFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[46]
+	mi := &file_sluice_v1_operator_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4540,7 +4709,7 @@ func (x *MiningFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MiningFailure.ProtoReflect.Descriptor instead.
 func (*MiningFailure) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{46}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MiningFailure) GetCode() string {
@@ -4652,7 +4821,7 @@ type SubmitJobRequest struct {
 
 func (x *SubmitJobRequest) Reset() {
 	*x = SubmitJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[47]
+	mi := &file_sluice_v1_operator_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4664,7 +4833,7 @@ func (x *SubmitJobRequest) String() string {
 func (*SubmitJobRequest) ProtoMessage() {}
 
 func (x *SubmitJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[47]
+	mi := &file_sluice_v1_operator_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4677,7 +4846,7 @@ func (x *SubmitJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobRequest.ProtoReflect.Descriptor instead.
 func (*SubmitJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{47}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SubmitJobRequest) GetDocument() string {
@@ -4747,7 +4916,7 @@ type SubmitJobResponse struct {
 
 func (x *SubmitJobResponse) Reset() {
 	*x = SubmitJobResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[48]
+	mi := &file_sluice_v1_operator_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4759,7 +4928,7 @@ func (x *SubmitJobResponse) String() string {
 func (*SubmitJobResponse) ProtoMessage() {}
 
 func (x *SubmitJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[48]
+	mi := &file_sluice_v1_operator_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4772,7 +4941,7 @@ func (x *SubmitJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobResponse.ProtoReflect.Descriptor instead.
 func (*SubmitJobResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{48}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SubmitJobResponse) GetId() string {
@@ -4877,7 +5046,7 @@ type ListJobsRequest struct {
 
 func (x *ListJobsRequest) Reset() {
 	*x = ListJobsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[49]
+	mi := &file_sluice_v1_operator_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4889,7 +5058,7 @@ func (x *ListJobsRequest) String() string {
 func (*ListJobsRequest) ProtoMessage() {}
 
 func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[49]
+	mi := &file_sluice_v1_operator_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4902,7 +5071,7 @@ func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsRequest.ProtoReflect.Descriptor instead.
 func (*ListJobsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{49}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListJobsRequest) GetAll() bool {
@@ -5069,7 +5238,7 @@ type ListJobsResponse struct {
 
 func (x *ListJobsResponse) Reset() {
 	*x = ListJobsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[50]
+	mi := &file_sluice_v1_operator_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5081,7 +5250,7 @@ func (x *ListJobsResponse) String() string {
 func (*ListJobsResponse) ProtoMessage() {}
 
 func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[50]
+	mi := &file_sluice_v1_operator_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5094,7 +5263,7 @@ func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsResponse.ProtoReflect.Descriptor instead.
 func (*ListJobsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{50}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListJobsResponse) GetJobs() []*Job {
@@ -5191,7 +5360,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[51]
+	mi := &file_sluice_v1_operator_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5203,7 +5372,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[51]
+	mi := &file_sluice_v1_operator_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5216,7 +5385,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{51}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetJobRequest) GetId() string {
@@ -5245,7 +5414,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[52]
+	mi := &file_sluice_v1_operator_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5257,7 +5426,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[52]
+	mi := &file_sluice_v1_operator_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5270,7 +5439,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{52}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *CancelJobRequest) GetId() string {
@@ -5306,7 +5475,7 @@ type HoldJobRequest struct {
 
 func (x *HoldJobRequest) Reset() {
 	*x = HoldJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[53]
+	mi := &file_sluice_v1_operator_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5318,7 +5487,7 @@ func (x *HoldJobRequest) String() string {
 func (*HoldJobRequest) ProtoMessage() {}
 
 func (x *HoldJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[53]
+	mi := &file_sluice_v1_operator_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5331,7 +5500,7 @@ func (x *HoldJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldJobRequest.ProtoReflect.Descriptor instead.
 func (*HoldJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{53}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *HoldJobRequest) GetId() string {
@@ -5373,7 +5542,7 @@ type ReleaseJobRequest struct {
 
 func (x *ReleaseJobRequest) Reset() {
 	*x = ReleaseJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[54]
+	mi := &file_sluice_v1_operator_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5385,7 +5554,7 @@ func (x *ReleaseJobRequest) String() string {
 func (*ReleaseJobRequest) ProtoMessage() {}
 
 func (x *ReleaseJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[54]
+	mi := &file_sluice_v1_operator_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5398,7 +5567,7 @@ func (x *ReleaseJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseJobRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{54}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ReleaseJobRequest) GetId() string {
@@ -5434,7 +5603,7 @@ type RequeueJobRequest struct {
 
 func (x *RequeueJobRequest) Reset() {
 	*x = RequeueJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[55]
+	mi := &file_sluice_v1_operator_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5446,7 +5615,7 @@ func (x *RequeueJobRequest) String() string {
 func (*RequeueJobRequest) ProtoMessage() {}
 
 func (x *RequeueJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[55]
+	mi := &file_sluice_v1_operator_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5459,7 +5628,7 @@ func (x *RequeueJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueJobRequest.ProtoReflect.Descriptor instead.
 func (*RequeueJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{55}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RequeueJobRequest) GetId() string {
@@ -5490,6 +5659,139 @@ func (x *RequeueJobRequest) GetWithoutFiles() bool {
 	return false
 }
 
+// PreviewStopsRequest names exactly one action.
+type PreviewStopsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Drain         *DrainNodesRequest     `protobuf:"bytes,1,opt,name=drain,proto3" json:"drain,omitempty"`
+	FenceNode     string                 `protobuf:"bytes,2,opt,name=fence_node,json=fenceNode,proto3" json:"fence_node,omitempty"`
+	RevokeNode    string                 `protobuf:"bytes,3,opt,name=revoke_node,json=revokeNode,proto3" json:"revoke_node,omitempty"`
+	CancelJobs    []string               `protobuf:"bytes,4,rep,name=cancel_jobs,json=cancelJobs,proto3" json:"cancel_jobs,omitempty"`    // ids or names; the id of an array's first job stands for that job alone
+	RequeueJobs   []string               `protobuf:"bytes,5,rep,name=requeue_jobs,json=requeueJobs,proto3" json:"requeue_jobs,omitempty"` // likewise
+	Hold          bool                   `protobuf:"varint,6,opt,name=hold,proto3" json:"hold,omitempty"`                                 // with requeue_jobs
+	UpdateJob     *UpdateJobRequest      `protobuf:"bytes,7,opt,name=update_job,json=updateJob,proto3" json:"update_job,omitempty"`
+	ApplyService  *ApplyServiceRequest   `protobuf:"bytes,8,opt,name=apply_service,json=applyService,proto3" json:"apply_service,omitempty"`
+	ScaleService  *ScaleServiceRequest   `protobuf:"bytes,9,opt,name=scale_service,json=scaleService,proto3" json:"scale_service,omitempty"`
+	DeleteService *DeleteServiceRequest  `protobuf:"bytes,10,opt,name=delete_service,json=deleteService,proto3" json:"delete_service,omitempty"`
+	RemoveTenant  string                 `protobuf:"bytes,11,opt,name=remove_tenant,json=removeTenant,proto3" json:"remove_tenant,omitempty"`
+	Policy        *PlanPolicyRequest     `protobuf:"bytes,12,opt,name=policy,proto3" json:"policy,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewStopsRequest) Reset() {
+	*x = PreviewStopsRequest{}
+	mi := &file_sluice_v1_operator_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewStopsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewStopsRequest) ProtoMessage() {}
+
+func (x *PreviewStopsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_operator_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewStopsRequest.ProtoReflect.Descriptor instead.
+func (*PreviewStopsRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *PreviewStopsRequest) GetDrain() *DrainNodesRequest {
+	if x != nil {
+		return x.Drain
+	}
+	return nil
+}
+
+func (x *PreviewStopsRequest) GetFenceNode() string {
+	if x != nil {
+		return x.FenceNode
+	}
+	return ""
+}
+
+func (x *PreviewStopsRequest) GetRevokeNode() string {
+	if x != nil {
+		return x.RevokeNode
+	}
+	return ""
+}
+
+func (x *PreviewStopsRequest) GetCancelJobs() []string {
+	if x != nil {
+		return x.CancelJobs
+	}
+	return nil
+}
+
+func (x *PreviewStopsRequest) GetRequeueJobs() []string {
+	if x != nil {
+		return x.RequeueJobs
+	}
+	return nil
+}
+
+func (x *PreviewStopsRequest) GetHold() bool {
+	if x != nil {
+		return x.Hold
+	}
+	return false
+}
+
+func (x *PreviewStopsRequest) GetUpdateJob() *UpdateJobRequest {
+	if x != nil {
+		return x.UpdateJob
+	}
+	return nil
+}
+
+func (x *PreviewStopsRequest) GetApplyService() *ApplyServiceRequest {
+	if x != nil {
+		return x.ApplyService
+	}
+	return nil
+}
+
+func (x *PreviewStopsRequest) GetScaleService() *ScaleServiceRequest {
+	if x != nil {
+		return x.ScaleService
+	}
+	return nil
+}
+
+func (x *PreviewStopsRequest) GetDeleteService() *DeleteServiceRequest {
+	if x != nil {
+		return x.DeleteService
+	}
+	return nil
+}
+
+func (x *PreviewStopsRequest) GetRemoveTenant() string {
+	if x != nil {
+		return x.RemoveTenant
+	}
+	return ""
+}
+
+func (x *PreviewStopsRequest) GetPolicy() *PlanPolicyRequest {
+	if x != nil {
+		return x.Policy
+	}
+	return nil
+}
+
 // UpdateJobRequest names what is to be another than it was; what is left out stays.
 type UpdateJobRequest struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -5514,7 +5816,7 @@ type UpdateJobRequest struct {
 
 func (x *UpdateJobRequest) Reset() {
 	*x = UpdateJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[56]
+	mi := &file_sluice_v1_operator_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5526,7 +5828,7 @@ func (x *UpdateJobRequest) String() string {
 func (*UpdateJobRequest) ProtoMessage() {}
 
 func (x *UpdateJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[56]
+	mi := &file_sluice_v1_operator_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5539,7 +5841,7 @@ func (x *UpdateJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateJobRequest.ProtoReflect.Descriptor instead.
 func (*UpdateJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{56}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *UpdateJobRequest) GetId() string {
@@ -5658,7 +5960,7 @@ type JobConditions struct {
 
 func (x *JobConditions) Reset() {
 	*x = JobConditions{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[57]
+	mi := &file_sluice_v1_operator_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5670,7 +5972,7 @@ func (x *JobConditions) String() string {
 func (*JobConditions) ProtoMessage() {}
 
 func (x *JobConditions) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[57]
+	mi := &file_sluice_v1_operator_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5683,7 +5985,7 @@ func (x *JobConditions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobConditions.ProtoReflect.Descriptor instead.
 func (*JobConditions) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{57}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *JobConditions) GetConditions() []*JobCondition {
@@ -5713,7 +6015,7 @@ type JobCondition struct {
 
 func (x *JobCondition) Reset() {
 	*x = JobCondition{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[58]
+	mi := &file_sluice_v1_operator_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5725,7 +6027,7 @@ func (x *JobCondition) String() string {
 func (*JobCondition) ProtoMessage() {}
 
 func (x *JobCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[58]
+	mi := &file_sluice_v1_operator_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5738,7 +6040,7 @@ func (x *JobCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobCondition.ProtoReflect.Descriptor instead.
 func (*JobCondition) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{58}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *JobCondition) GetJob() string {
@@ -5834,7 +6136,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[59]
+	mi := &file_sluice_v1_operator_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5846,7 +6148,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[59]
+	mi := &file_sluice_v1_operator_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5859,7 +6161,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{59}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Job) GetId() string {
@@ -6157,7 +6459,7 @@ type StartTrial struct {
 
 func (x *StartTrial) Reset() {
 	*x = StartTrial{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[60]
+	mi := &file_sluice_v1_operator_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6169,7 +6471,7 @@ func (x *StartTrial) String() string {
 func (*StartTrial) ProtoMessage() {}
 
 func (x *StartTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[60]
+	mi := &file_sluice_v1_operator_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6182,7 +6484,7 @@ func (x *StartTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartTrial.ProtoReflect.Descriptor instead.
 func (*StartTrial) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{60}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *StartTrial) GetStarts() bool {
@@ -6241,7 +6543,7 @@ type ImagePull struct {
 
 func (x *ImagePull) Reset() {
 	*x = ImagePull{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[61]
+	mi := &file_sluice_v1_operator_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6253,7 +6555,7 @@ func (x *ImagePull) String() string {
 func (*ImagePull) ProtoMessage() {}
 
 func (x *ImagePull) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[61]
+	mi := &file_sluice_v1_operator_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6266,7 +6568,7 @@ func (x *ImagePull) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImagePull.ProtoReflect.Descriptor instead.
 func (*ImagePull) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{61}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ImagePull) GetNode() string {
@@ -6314,7 +6616,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[62]
+	mi := &file_sluice_v1_operator_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6326,7 +6628,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[62]
+	mi := &file_sluice_v1_operator_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6339,7 +6641,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{62}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Checkpoint) GetAttempt() int32 {
@@ -6411,7 +6713,7 @@ type LostWork struct {
 
 func (x *LostWork) Reset() {
 	*x = LostWork{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[63]
+	mi := &file_sluice_v1_operator_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6423,7 +6725,7 @@ func (x *LostWork) String() string {
 func (*LostWork) ProtoMessage() {}
 
 func (x *LostWork) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[63]
+	mi := &file_sluice_v1_operator_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6436,7 +6738,7 @@ func (x *LostWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostWork.ProtoReflect.Descriptor instead.
 func (*LostWork) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{63}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *LostWork) GetDeviceMs() int64 {
@@ -6482,7 +6784,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[64]
+	mi := &file_sluice_v1_operator_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6494,7 +6796,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[64]
+	mi := &file_sluice_v1_operator_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6507,7 +6809,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{64}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Attempt) GetNumber() int32 {
@@ -6624,7 +6926,7 @@ type Spent struct {
 
 func (x *Spent) Reset() {
 	*x = Spent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[65]
+	mi := &file_sluice_v1_operator_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6636,7 +6938,7 @@ func (x *Spent) String() string {
 func (*Spent) ProtoMessage() {}
 
 func (x *Spent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[65]
+	mi := &file_sluice_v1_operator_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6649,7 +6951,7 @@ func (x *Spent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spent.ProtoReflect.Descriptor instead.
 func (*Spent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{65}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Spent) GetDeviceMs() int64 {
@@ -6716,7 +7018,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[66]
+	mi := &file_sluice_v1_operator_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6728,7 +7030,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[66]
+	mi := &file_sluice_v1_operator_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6741,7 +7043,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{66}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Progress) GetStep() int64 {
@@ -6805,7 +7107,7 @@ type JobLogsRequest struct {
 
 func (x *JobLogsRequest) Reset() {
 	*x = JobLogsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[67]
+	mi := &file_sluice_v1_operator_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6817,7 +7119,7 @@ func (x *JobLogsRequest) String() string {
 func (*JobLogsRequest) ProtoMessage() {}
 
 func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[67]
+	mi := &file_sluice_v1_operator_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6830,7 +7132,7 @@ func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsRequest.ProtoReflect.Descriptor instead.
 func (*JobLogsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{67}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *JobLogsRequest) GetId() string {
@@ -6896,7 +7198,7 @@ type JobLogsResponse struct {
 
 func (x *JobLogsResponse) Reset() {
 	*x = JobLogsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[68]
+	mi := &file_sluice_v1_operator_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6908,7 +7210,7 @@ func (x *JobLogsResponse) String() string {
 func (*JobLogsResponse) ProtoMessage() {}
 
 func (x *JobLogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[68]
+	mi := &file_sluice_v1_operator_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6921,7 +7223,7 @@ func (x *JobLogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsResponse.ProtoReflect.Descriptor instead.
 func (*JobLogsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{68}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *JobLogsResponse) GetData() []byte {
@@ -6956,13 +7258,14 @@ type GpuCooling struct {
 	state                   protoimpl.MessageState `protogen:"open.v1"`
 	FanPercent              int64                  `protobuf:"varint,1,opt,name=fan_percent,json=fanPercent,proto3" json:"fan_percent,omitempty"`                                            // -1 = not known
 	MemoryTemperatureMilliC int64                  `protobuf:"varint,2,opt,name=memory_temperature_milli_c,json=memoryTemperatureMilliC,proto3" json:"memory_temperature_milli_c,omitempty"` // -1 = not known
+	FanRpm                  int64                  `protobuf:"varint,3,opt,name=fan_rpm,json=fanRpm,proto3" json:"fan_rpm,omitempty"`                                                        // of an ASIC's slowest fan that turns; 0 = not known
 	unknownFields           protoimpl.UnknownFields
 	sizeCache               protoimpl.SizeCache
 }
 
 func (x *GpuCooling) Reset() {
 	*x = GpuCooling{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[69]
+	mi := &file_sluice_v1_operator_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6974,7 +7277,7 @@ func (x *GpuCooling) String() string {
 func (*GpuCooling) ProtoMessage() {}
 
 func (x *GpuCooling) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[69]
+	mi := &file_sluice_v1_operator_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6987,7 +7290,7 @@ func (x *GpuCooling) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuCooling.ProtoReflect.Descriptor instead.
 func (*GpuCooling) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{69}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *GpuCooling) GetFanPercent() int64 {
@@ -7000,6 +7303,13 @@ func (x *GpuCooling) GetFanPercent() int64 {
 func (x *GpuCooling) GetMemoryTemperatureMilliC() int64 {
 	if x != nil {
 		return x.MemoryTemperatureMilliC
+	}
+	return 0
+}
+
+func (x *GpuCooling) GetFanRpm() int64 {
+	if x != nil {
+		return x.FanRpm
 	}
 	return 0
 }
@@ -7022,7 +7332,7 @@ type GpuLogsRequest struct {
 
 func (x *GpuLogsRequest) Reset() {
 	*x = GpuLogsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[70]
+	mi := &file_sluice_v1_operator_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7034,7 +7344,7 @@ func (x *GpuLogsRequest) String() string {
 func (*GpuLogsRequest) ProtoMessage() {}
 
 func (x *GpuLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[70]
+	mi := &file_sluice_v1_operator_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7047,7 +7357,7 @@ func (x *GpuLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuLogsRequest.ProtoReflect.Descriptor instead.
 func (*GpuLogsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{70}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *GpuLogsRequest) GetId() string {
@@ -7107,7 +7417,7 @@ type GpuLogsResponse struct {
 
 func (x *GpuLogsResponse) Reset() {
 	*x = GpuLogsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[71]
+	mi := &file_sluice_v1_operator_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7119,7 +7429,7 @@ func (x *GpuLogsResponse) String() string {
 func (*GpuLogsResponse) ProtoMessage() {}
 
 func (x *GpuLogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[71]
+	mi := &file_sluice_v1_operator_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7132,7 +7442,7 @@ func (x *GpuLogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuLogsResponse.ProtoReflect.Descriptor instead.
 func (*GpuLogsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{71}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *GpuLogsResponse) GetData() []byte {
@@ -7171,15 +7481,18 @@ func (x *GpuLogsResponse) GetRunEnded() bool {
 }
 
 type ExplainGpuRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Join the neighbouring intervals of history that have the same use and reason. A joined interval has the sum of
+	// their money, their mean watts, and the first one's reason and plan.
+	ChangesOnly   bool `protobuf:"varint,2,opt,name=changes_only,json=changesOnly,proto3" json:"changes_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExplainGpuRequest) Reset() {
 	*x = ExplainGpuRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[72]
+	mi := &file_sluice_v1_operator_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7191,7 +7504,7 @@ func (x *ExplainGpuRequest) String() string {
 func (*ExplainGpuRequest) ProtoMessage() {}
 
 func (x *ExplainGpuRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[72]
+	mi := &file_sluice_v1_operator_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7204,7 +7517,7 @@ func (x *ExplainGpuRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainGpuRequest.ProtoReflect.Descriptor instead.
 func (*ExplainGpuRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{72}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ExplainGpuRequest) GetId() string {
@@ -7212,6 +7525,13 @@ func (x *ExplainGpuRequest) GetId() string {
 		return x.Id
 	}
 	return ""
+}
+
+func (x *ExplainGpuRequest) GetChangesOnly() bool {
+	if x != nil {
+		return x.ChangesOnly
+	}
+	return false
 }
 
 // GpuExplanation has one line per thing the device could do instead.
@@ -7240,7 +7560,7 @@ type GpuExplanation struct {
 
 func (x *GpuExplanation) Reset() {
 	*x = GpuExplanation{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[73]
+	mi := &file_sluice_v1_operator_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7252,7 +7572,7 @@ func (x *GpuExplanation) String() string {
 func (*GpuExplanation) ProtoMessage() {}
 
 func (x *GpuExplanation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[73]
+	mi := &file_sluice_v1_operator_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7265,7 +7585,7 @@ func (x *GpuExplanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuExplanation.ProtoReflect.Descriptor instead.
 func (*GpuExplanation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{73}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *GpuExplanation) GetGpu() *Gpu {
@@ -7410,7 +7730,7 @@ type Breakdown struct {
 
 func (x *Breakdown) Reset() {
 	*x = Breakdown{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[74]
+	mi := &file_sluice_v1_operator_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7422,7 +7742,7 @@ func (x *Breakdown) String() string {
 func (*Breakdown) ProtoMessage() {}
 
 func (x *Breakdown) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[74]
+	mi := &file_sluice_v1_operator_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7435,7 +7755,7 @@ func (x *Breakdown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Breakdown.ProtoReflect.Descriptor instead.
 func (*Breakdown) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{74}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Breakdown) GetGross() int64 {
@@ -7551,7 +7871,7 @@ type Alternative struct {
 
 func (x *Alternative) Reset() {
 	*x = Alternative{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[75]
+	mi := &file_sluice_v1_operator_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7563,7 +7883,7 @@ func (x *Alternative) String() string {
 func (*Alternative) ProtoMessage() {}
 
 func (x *Alternative) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[75]
+	mi := &file_sluice_v1_operator_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7576,7 +7896,7 @@ func (x *Alternative) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alternative.ProtoReflect.Descriptor instead.
 func (*Alternative) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{75}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Alternative) GetUse() string {
@@ -7637,7 +7957,7 @@ type ExplainJobRequest struct {
 
 func (x *ExplainJobRequest) Reset() {
 	*x = ExplainJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[76]
+	mi := &file_sluice_v1_operator_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7649,7 +7969,7 @@ func (x *ExplainJobRequest) String() string {
 func (*ExplainJobRequest) ProtoMessage() {}
 
 func (x *ExplainJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[76]
+	mi := &file_sluice_v1_operator_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7662,7 +7982,7 @@ func (x *ExplainJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainJobRequest.ProtoReflect.Descriptor instead.
 func (*ExplainJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{76}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ExplainJobRequest) GetId() string {
@@ -7694,7 +8014,7 @@ type JobExplanation struct {
 
 func (x *JobExplanation) Reset() {
 	*x = JobExplanation{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[77]
+	mi := &file_sluice_v1_operator_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7706,7 +8026,7 @@ func (x *JobExplanation) String() string {
 func (*JobExplanation) ProtoMessage() {}
 
 func (x *JobExplanation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[77]
+	mi := &file_sluice_v1_operator_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7719,7 +8039,7 @@ func (x *JobExplanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobExplanation.ProtoReflect.Descriptor instead.
 func (*JobExplanation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{77}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *JobExplanation) GetJob() *Job {
@@ -7834,7 +8154,7 @@ type ListPoliciesRequest struct {
 
 func (x *ListPoliciesRequest) Reset() {
 	*x = ListPoliciesRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[78]
+	mi := &file_sluice_v1_operator_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7846,7 +8166,7 @@ func (x *ListPoliciesRequest) String() string {
 func (*ListPoliciesRequest) ProtoMessage() {}
 
 func (x *ListPoliciesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[78]
+	mi := &file_sluice_v1_operator_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7859,7 +8179,7 @@ func (x *ListPoliciesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPoliciesRequest.ProtoReflect.Descriptor instead.
 func (*ListPoliciesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{78}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ListPoliciesRequest) GetKind() string {
@@ -7919,7 +8239,7 @@ type ListPoliciesResponse struct {
 
 func (x *ListPoliciesResponse) Reset() {
 	*x = ListPoliciesResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[79]
+	mi := &file_sluice_v1_operator_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7931,7 +8251,7 @@ func (x *ListPoliciesResponse) String() string {
 func (*ListPoliciesResponse) ProtoMessage() {}
 
 func (x *ListPoliciesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[79]
+	mi := &file_sluice_v1_operator_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7944,7 +8264,7 @@ func (x *ListPoliciesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPoliciesResponse.ProtoReflect.Descriptor instead.
 func (*ListPoliciesResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{79}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ListPoliciesResponse) GetPolicies() []*Policy {
@@ -8014,7 +8334,7 @@ type ContractPeriod struct {
 
 func (x *ContractPeriod) Reset() {
 	*x = ContractPeriod{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[80]
+	mi := &file_sluice_v1_operator_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8026,7 +8346,7 @@ func (x *ContractPeriod) String() string {
 func (*ContractPeriod) ProtoMessage() {}
 
 func (x *ContractPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[80]
+	mi := &file_sluice_v1_operator_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8039,7 +8359,7 @@ func (x *ContractPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractPeriod.ProtoReflect.Descriptor instead.
 func (*ContractPeriod) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{80}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ContractPeriod) GetSite() string {
@@ -8115,7 +8435,7 @@ type PolicySchema struct {
 
 func (x *PolicySchema) Reset() {
 	*x = PolicySchema{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[81]
+	mi := &file_sluice_v1_operator_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8127,7 +8447,7 @@ func (x *PolicySchema) String() string {
 func (*PolicySchema) ProtoMessage() {}
 
 func (x *PolicySchema) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[81]
+	mi := &file_sluice_v1_operator_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8140,7 +8460,7 @@ func (x *PolicySchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicySchema.ProtoReflect.Descriptor instead.
 func (*PolicySchema) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{81}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *PolicySchema) GetKinds() []*KindSchema {
@@ -8161,7 +8481,7 @@ type KindSchema struct {
 
 func (x *KindSchema) Reset() {
 	*x = KindSchema{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[82]
+	mi := &file_sluice_v1_operator_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8173,7 +8493,7 @@ func (x *KindSchema) String() string {
 func (*KindSchema) ProtoMessage() {}
 
 func (x *KindSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[82]
+	mi := &file_sluice_v1_operator_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8186,7 +8506,7 @@ func (x *KindSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KindSchema.ProtoReflect.Descriptor instead.
 func (*KindSchema) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{82}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *KindSchema) GetName() string {
@@ -8228,7 +8548,7 @@ type KeySchema struct {
 
 func (x *KeySchema) Reset() {
 	*x = KeySchema{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[83]
+	mi := &file_sluice_v1_operator_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8240,7 +8560,7 @@ func (x *KeySchema) String() string {
 func (*KeySchema) ProtoMessage() {}
 
 func (x *KeySchema) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[83]
+	mi := &file_sluice_v1_operator_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8253,7 +8573,7 @@ func (x *KeySchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeySchema.ProtoReflect.Descriptor instead.
 func (*KeySchema) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{83}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *KeySchema) GetPath() string {
@@ -8337,7 +8657,7 @@ type LimitsPreview struct {
 
 func (x *LimitsPreview) Reset() {
 	*x = LimitsPreview{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[84]
+	mi := &file_sluice_v1_operator_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8349,7 +8669,7 @@ func (x *LimitsPreview) String() string {
 func (*LimitsPreview) ProtoMessage() {}
 
 func (x *LimitsPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[84]
+	mi := &file_sluice_v1_operator_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8362,7 +8682,7 @@ func (x *LimitsPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsPreview.ProtoReflect.Descriptor instead.
 func (*LimitsPreview) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{84}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *LimitsPreview) GetJobs() int32 {
@@ -8395,7 +8715,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[85]
+	mi := &file_sluice_v1_operator_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8407,7 +8727,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[85]
+	mi := &file_sluice_v1_operator_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8420,7 +8740,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{85}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Policy) GetKind() string {
@@ -8493,7 +8813,7 @@ type PoolUse struct {
 
 func (x *PoolUse) Reset() {
 	*x = PoolUse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[86]
+	mi := &file_sluice_v1_operator_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8505,7 +8825,7 @@ func (x *PoolUse) String() string {
 func (*PoolUse) ProtoMessage() {}
 
 func (x *PoolUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[86]
+	mi := &file_sluice_v1_operator_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8518,7 +8838,7 @@ func (x *PoolUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolUse.ProtoReflect.Descriptor instead.
 func (*PoolUse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{86}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *PoolUse) GetCoin() string {
@@ -8573,7 +8893,7 @@ type CheckPoolRequest struct {
 
 func (x *CheckPoolRequest) Reset() {
 	*x = CheckPoolRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[87]
+	mi := &file_sluice_v1_operator_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8585,7 +8905,7 @@ func (x *CheckPoolRequest) String() string {
 func (*CheckPoolRequest) ProtoMessage() {}
 
 func (x *CheckPoolRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[87]
+	mi := &file_sluice_v1_operator_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8598,7 +8918,7 @@ func (x *CheckPoolRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckPoolRequest.ProtoReflect.Descriptor instead.
 func (*CheckPoolRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{87}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *CheckPoolRequest) GetName() string {
@@ -8624,7 +8944,7 @@ type CheckPoolResponse struct {
 
 func (x *CheckPoolResponse) Reset() {
 	*x = CheckPoolResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[88]
+	mi := &file_sluice_v1_operator_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8636,7 +8956,7 @@ func (x *CheckPoolResponse) String() string {
 func (*CheckPoolResponse) ProtoMessage() {}
 
 func (x *CheckPoolResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[88]
+	mi := &file_sluice_v1_operator_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8649,7 +8969,7 @@ func (x *CheckPoolResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckPoolResponse.ProtoReflect.Descriptor instead.
 func (*CheckPoolResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{88}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CheckPoolResponse) GetLogins() []*PoolLogin {
@@ -8669,7 +8989,7 @@ type PoolLogin struct {
 
 func (x *PoolLogin) Reset() {
 	*x = PoolLogin{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[89]
+	mi := &file_sluice_v1_operator_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8681,7 +9001,7 @@ func (x *PoolLogin) String() string {
 func (*PoolLogin) ProtoMessage() {}
 
 func (x *PoolLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[89]
+	mi := &file_sluice_v1_operator_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8694,7 +9014,7 @@ func (x *PoolLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolLogin.ProtoReflect.Descriptor instead.
 func (*PoolLogin) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{89}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *PoolLogin) GetEndpoint() string {
@@ -8723,7 +9043,7 @@ type PlanPolicyRequest struct {
 
 func (x *PlanPolicyRequest) Reset() {
 	*x = PlanPolicyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	mi := &file_sluice_v1_operator_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8735,7 +9055,7 @@ func (x *PlanPolicyRequest) String() string {
 func (*PlanPolicyRequest) ProtoMessage() {}
 
 func (x *PlanPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	mi := &file_sluice_v1_operator_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8748,7 +9068,7 @@ func (x *PlanPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanPolicyRequest.ProtoReflect.Descriptor instead.
 func (*PlanPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{90}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *PlanPolicyRequest) GetDocument() string {
@@ -8793,7 +9113,7 @@ type ApplyPolicyRequest struct {
 
 func (x *ApplyPolicyRequest) Reset() {
 	*x = ApplyPolicyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[91]
+	mi := &file_sluice_v1_operator_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8805,7 +9125,7 @@ func (x *ApplyPolicyRequest) String() string {
 func (*ApplyPolicyRequest) ProtoMessage() {}
 
 func (x *ApplyPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[91]
+	mi := &file_sluice_v1_operator_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8818,7 +9138,7 @@ func (x *ApplyPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPolicyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{91}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ApplyPolicyRequest) GetDocument() string {
@@ -8888,7 +9208,7 @@ type ApplyPolicyResponse struct {
 
 func (x *ApplyPolicyResponse) Reset() {
 	*x = ApplyPolicyResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[92]
+	mi := &file_sluice_v1_operator_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8900,7 +9220,7 @@ func (x *ApplyPolicyResponse) String() string {
 func (*ApplyPolicyResponse) ProtoMessage() {}
 
 func (x *ApplyPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[92]
+	mi := &file_sluice_v1_operator_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8913,7 +9233,7 @@ func (x *ApplyPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPolicyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{92}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ApplyPolicyResponse) GetRevision() int64 {
@@ -9002,7 +9322,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[93]
+	mi := &file_sluice_v1_operator_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9014,7 +9334,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[93]
+	mi := &file_sluice_v1_operator_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9027,7 +9347,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{93}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Proposal) GetId() string {
@@ -9130,7 +9450,7 @@ type ListProposalsRequest struct {
 
 func (x *ListProposalsRequest) Reset() {
 	*x = ListProposalsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[94]
+	mi := &file_sluice_v1_operator_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9142,7 +9462,7 @@ func (x *ListProposalsRequest) String() string {
 func (*ListProposalsRequest) ProtoMessage() {}
 
 func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[94]
+	mi := &file_sluice_v1_operator_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9155,7 +9475,7 @@ func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsRequest.ProtoReflect.Descriptor instead.
 func (*ListProposalsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{94}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *ListProposalsRequest) GetId() string {
@@ -9174,7 +9494,7 @@ type ListProposalsResponse struct {
 
 func (x *ListProposalsResponse) Reset() {
 	*x = ListProposalsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[95]
+	mi := &file_sluice_v1_operator_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9186,7 +9506,7 @@ func (x *ListProposalsResponse) String() string {
 func (*ListProposalsResponse) ProtoMessage() {}
 
 func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[95]
+	mi := &file_sluice_v1_operator_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9199,7 +9519,7 @@ func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsResponse.ProtoReflect.Descriptor instead.
 func (*ListProposalsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{95}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ListProposalsResponse) GetProposals() []*Proposal {
@@ -9221,7 +9541,7 @@ type JudgeProposalRequest struct {
 
 func (x *JudgeProposalRequest) Reset() {
 	*x = JudgeProposalRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[96]
+	mi := &file_sluice_v1_operator_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9233,7 +9553,7 @@ func (x *JudgeProposalRequest) String() string {
 func (*JudgeProposalRequest) ProtoMessage() {}
 
 func (x *JudgeProposalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[96]
+	mi := &file_sluice_v1_operator_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9246,7 +9566,7 @@ func (x *JudgeProposalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeProposalRequest.ProtoReflect.Descriptor instead.
 func (*JudgeProposalRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{96}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *JudgeProposalRequest) GetId() string {
@@ -9289,7 +9609,7 @@ type PolicyChange struct {
 
 func (x *PolicyChange) Reset() {
 	*x = PolicyChange{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[97]
+	mi := &file_sluice_v1_operator_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9301,7 +9621,7 @@ func (x *PolicyChange) String() string {
 func (*PolicyChange) ProtoMessage() {}
 
 func (x *PolicyChange) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[97]
+	mi := &file_sluice_v1_operator_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9314,7 +9634,7 @@ func (x *PolicyChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyChange.ProtoReflect.Descriptor instead.
 func (*PolicyChange) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{97}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *PolicyChange) GetKind() string {
@@ -9377,13 +9697,16 @@ type PolicyPlan struct {
 	Effects       []*PlannedEffect `protobuf:"bytes,160,rep,name=effects,proto3" json:"effects,omitempty"`                                  // how the nodes' orders change, the largest consequence first
 	Warnings      []string         `protobuf:"bytes,161,rep,name=warnings,proto3" json:"warnings,omitempty"`                                // about implausible amounts, which a person should confirm
 	Inert         bool             `protobuf:"varint,162,opt,name=inert,proto3" json:"inert,omitempty"`                                     // the change reaches no device and no money, so no period was played
+	Stops         *StopPreview     `protobuf:"bytes,163,opt,name=stops,proto3" json:"stops,omitempty"`                                      // absent if no running job stops
+	Unmeasured    bool             `protobuf:"varint,164,opt,name=unmeasured,proto3" json:"unmeasured,omitempty"`                           // the change tunes GPUs, so its cost is unknown until they are measured again
+	PerDay        bool             `protobuf:"varint,165,opt,name=per_day,json=perDay,proto3" json:"per_day,omitempty"`                     // the lines give rates by the day, as the cluster is a single rig
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PolicyPlan) Reset() {
 	*x = PolicyPlan{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[98]
+	mi := &file_sluice_v1_operator_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9395,7 +9718,7 @@ func (x *PolicyPlan) String() string {
 func (*PolicyPlan) ProtoMessage() {}
 
 func (x *PolicyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[98]
+	mi := &file_sluice_v1_operator_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9408,7 +9731,7 @@ func (x *PolicyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyPlan.ProtoReflect.Descriptor instead.
 func (*PolicyPlan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{98}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *PolicyPlan) GetCheckIndex() int64 {
@@ -9600,6 +9923,27 @@ func (x *PolicyPlan) GetInert() bool {
 	return false
 }
 
+func (x *PolicyPlan) GetStops() *StopPreview {
+	if x != nil {
+		return x.Stops
+	}
+	return nil
+}
+
+func (x *PolicyPlan) GetUnmeasured() bool {
+	if x != nil {
+		return x.Unmeasured
+	}
+	return false
+}
+
+func (x *PolicyPlan) GetPerDay() bool {
+	if x != nil {
+		return x.PerDay
+	}
+	return false
+}
+
 // PlannedEffect counts the devices whose orders a change alters in the same way, at the same time.
 type PlannedEffect struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -9620,7 +9964,7 @@ type PlannedEffect struct {
 
 func (x *PlannedEffect) Reset() {
 	*x = PlannedEffect{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[99]
+	mi := &file_sluice_v1_operator_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9632,7 +9976,7 @@ func (x *PlannedEffect) String() string {
 func (*PlannedEffect) ProtoMessage() {}
 
 func (x *PlannedEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[99]
+	mi := &file_sluice_v1_operator_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9645,7 +9989,7 @@ func (x *PlannedEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedEffect.ProtoReflect.Descriptor instead.
 func (*PlannedEffect) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{99}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *PlannedEffect) GetKind() string {
@@ -9724,7 +10068,7 @@ type PlannedOrder struct {
 
 func (x *PlannedOrder) Reset() {
 	*x = PlannedOrder{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[100]
+	mi := &file_sluice_v1_operator_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9736,7 +10080,7 @@ func (x *PlannedOrder) String() string {
 func (*PlannedOrder) ProtoMessage() {}
 
 func (x *PlannedOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[100]
+	mi := &file_sluice_v1_operator_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9749,7 +10093,7 @@ func (x *PlannedOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedOrder.ProtoReflect.Descriptor instead.
 func (*PlannedOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{100}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *PlannedOrder) GetUse() string {
@@ -9793,7 +10137,7 @@ type PreviewLine struct {
 
 func (x *PreviewLine) Reset() {
 	*x = PreviewLine{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[101]
+	mi := &file_sluice_v1_operator_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9805,7 +10149,7 @@ func (x *PreviewLine) String() string {
 func (*PreviewLine) ProtoMessage() {}
 
 func (x *PreviewLine) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[101]
+	mi := &file_sluice_v1_operator_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9818,7 +10162,7 @@ func (x *PreviewLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewLine.ProtoReflect.Descriptor instead.
 func (*PreviewLine) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{101}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *PreviewLine) GetLabel() string {
@@ -9868,7 +10212,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	mi := &file_sluice_v1_operator_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9880,7 +10224,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	mi := &file_sluice_v1_operator_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9893,7 +10237,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{102}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *PlannedMove) GetDevices() int64 {
@@ -9933,7 +10277,7 @@ type GetTimelineRequest struct {
 
 func (x *GetTimelineRequest) Reset() {
 	*x = GetTimelineRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[103]
+	mi := &file_sluice_v1_operator_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9945,7 +10289,7 @@ func (x *GetTimelineRequest) String() string {
 func (*GetTimelineRequest) ProtoMessage() {}
 
 func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[103]
+	mi := &file_sluice_v1_operator_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9958,7 +10302,7 @@ func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTimelineRequest.ProtoReflect.Descriptor instead.
 func (*GetTimelineRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{103}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *GetTimelineRequest) GetHours() int64 {
@@ -9981,7 +10325,7 @@ type Timeline struct {
 
 func (x *Timeline) Reset() {
 	*x = Timeline{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[104]
+	mi := &file_sluice_v1_operator_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9993,7 +10337,7 @@ func (x *Timeline) String() string {
 func (*Timeline) ProtoMessage() {}
 
 func (x *Timeline) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[104]
+	mi := &file_sluice_v1_operator_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10006,7 +10350,7 @@ func (x *Timeline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timeline.ProtoReflect.Descriptor instead.
 func (*Timeline) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{104}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Timeline) GetFromMs() int64 {
@@ -10054,7 +10398,7 @@ type DeviceTimeline struct {
 
 func (x *DeviceTimeline) Reset() {
 	*x = DeviceTimeline{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[105]
+	mi := &file_sluice_v1_operator_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10066,7 +10410,7 @@ func (x *DeviceTimeline) String() string {
 func (*DeviceTimeline) ProtoMessage() {}
 
 func (x *DeviceTimeline) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[105]
+	mi := &file_sluice_v1_operator_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10079,7 +10423,7 @@ func (x *DeviceTimeline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceTimeline.ProtoReflect.Descriptor instead.
 func (*DeviceTimeline) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{105}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *DeviceTimeline) GetId() string {
@@ -10118,7 +10462,7 @@ type Interval struct {
 
 func (x *Interval) Reset() {
 	*x = Interval{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[106]
+	mi := &file_sluice_v1_operator_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10130,7 +10474,7 @@ func (x *Interval) String() string {
 func (*Interval) ProtoMessage() {}
 
 func (x *Interval) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[106]
+	mi := &file_sluice_v1_operator_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10143,7 +10487,7 @@ func (x *Interval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Interval.ProtoReflect.Descriptor instead.
 func (*Interval) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{106}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Interval) GetFromMs() int64 {
@@ -10242,7 +10586,7 @@ type PriceStep struct {
 
 func (x *PriceStep) Reset() {
 	*x = PriceStep{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[107]
+	mi := &file_sluice_v1_operator_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10254,7 +10598,7 @@ func (x *PriceStep) String() string {
 func (*PriceStep) ProtoMessage() {}
 
 func (x *PriceStep) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[107]
+	mi := &file_sluice_v1_operator_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10267,7 +10611,7 @@ func (x *PriceStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceStep.ProtoReflect.Descriptor instead.
 func (*PriceStep) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{107}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *PriceStep) GetAtMs() int64 {
@@ -10309,7 +10653,7 @@ type GetFleetRequest struct {
 
 func (x *GetFleetRequest) Reset() {
 	*x = GetFleetRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[108]
+	mi := &file_sluice_v1_operator_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10321,7 +10665,7 @@ func (x *GetFleetRequest) String() string {
 func (*GetFleetRequest) ProtoMessage() {}
 
 func (x *GetFleetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[108]
+	mi := &file_sluice_v1_operator_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10334,7 +10678,7 @@ func (x *GetFleetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetFleetRequest.ProtoReflect.Descriptor instead.
 func (*GetFleetRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{108}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *GetFleetRequest) GetNodes() []string {
@@ -10355,7 +10699,7 @@ type Fleet struct {
 
 func (x *Fleet) Reset() {
 	*x = Fleet{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[109]
+	mi := &file_sluice_v1_operator_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10367,7 +10711,7 @@ func (x *Fleet) String() string {
 func (*Fleet) ProtoMessage() {}
 
 func (x *Fleet) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[109]
+	mi := &file_sluice_v1_operator_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10380,7 +10724,7 @@ func (x *Fleet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fleet.ProtoReflect.Descriptor instead.
 func (*Fleet) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{109}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Fleet) GetRows() []*FleetRow {
@@ -10422,7 +10766,7 @@ type PlaceMoney struct {
 
 func (x *PlaceMoney) Reset() {
 	*x = PlaceMoney{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[110]
+	mi := &file_sluice_v1_operator_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10434,7 +10778,7 @@ func (x *PlaceMoney) String() string {
 func (*PlaceMoney) ProtoMessage() {}
 
 func (x *PlaceMoney) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[110]
+	mi := &file_sluice_v1_operator_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10447,7 +10791,7 @@ func (x *PlaceMoney) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceMoney.ProtoReflect.Descriptor instead.
 func (*PlaceMoney) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{110}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *PlaceMoney) GetPath() string {
@@ -10540,7 +10884,7 @@ type FleetRow struct {
 
 func (x *FleetRow) Reset() {
 	*x = FleetRow{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[111]
+	mi := &file_sluice_v1_operator_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10552,7 +10896,7 @@ func (x *FleetRow) String() string {
 func (*FleetRow) ProtoMessage() {}
 
 func (x *FleetRow) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[111]
+	mi := &file_sluice_v1_operator_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10565,7 +10909,7 @@ func (x *FleetRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetRow.ProtoReflect.Descriptor instead.
 func (*FleetRow) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{111}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *FleetRow) GetSite() string {
@@ -10708,7 +11052,7 @@ type GetFleetPastRequest struct {
 
 func (x *GetFleetPastRequest) Reset() {
 	*x = GetFleetPastRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[112]
+	mi := &file_sluice_v1_operator_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10720,7 +11064,7 @@ func (x *GetFleetPastRequest) String() string {
 func (*GetFleetPastRequest) ProtoMessage() {}
 
 func (x *GetFleetPastRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[112]
+	mi := &file_sluice_v1_operator_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10733,7 +11077,7 @@ func (x *GetFleetPastRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetFleetPastRequest.ProtoReflect.Descriptor instead.
 func (*GetFleetPastRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{112}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *GetFleetPastRequest) GetHours() int64 {
@@ -10785,7 +11129,7 @@ type FleetPast struct {
 
 func (x *FleetPast) Reset() {
 	*x = FleetPast{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[113]
+	mi := &file_sluice_v1_operator_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10797,7 +11141,7 @@ func (x *FleetPast) String() string {
 func (*FleetPast) ProtoMessage() {}
 
 func (x *FleetPast) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[113]
+	mi := &file_sluice_v1_operator_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10810,7 +11154,7 @@ func (x *FleetPast) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetPast.ProtoReflect.Descriptor instead.
 func (*FleetPast) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{113}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *FleetPast) GetFromMs() int64 {
@@ -10920,7 +11264,7 @@ type FleetLane struct {
 
 func (x *FleetLane) Reset() {
 	*x = FleetLane{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[114]
+	mi := &file_sluice_v1_operator_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10932,7 +11276,7 @@ func (x *FleetLane) String() string {
 func (*FleetLane) ProtoMessage() {}
 
 func (x *FleetLane) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[114]
+	mi := &file_sluice_v1_operator_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10945,7 +11289,7 @@ func (x *FleetLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetLane.ProtoReflect.Descriptor instead.
 func (*FleetLane) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{114}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *FleetLane) GetKey() string {
@@ -11052,7 +11396,7 @@ type FleetUse struct {
 
 func (x *FleetUse) Reset() {
 	*x = FleetUse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[115]
+	mi := &file_sluice_v1_operator_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11064,7 +11408,7 @@ func (x *FleetUse) String() string {
 func (*FleetUse) ProtoMessage() {}
 
 func (x *FleetUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[115]
+	mi := &file_sluice_v1_operator_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11077,7 +11421,7 @@ func (x *FleetUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetUse.ProtoReflect.Descriptor instead.
 func (*FleetUse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{115}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *FleetUse) GetUse() string {
@@ -11121,7 +11465,7 @@ type FleetStretch struct {
 
 func (x *FleetStretch) Reset() {
 	*x = FleetStretch{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[116]
+	mi := &file_sluice_v1_operator_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11133,7 +11477,7 @@ func (x *FleetStretch) String() string {
 func (*FleetStretch) ProtoMessage() {}
 
 func (x *FleetStretch) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[116]
+	mi := &file_sluice_v1_operator_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11146,7 +11490,7 @@ func (x *FleetStretch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetStretch.ProtoReflect.Descriptor instead.
 func (*FleetStretch) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{116}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *FleetStretch) GetStep() int64 {
@@ -11199,7 +11543,7 @@ type FleetDevice struct {
 
 func (x *FleetDevice) Reset() {
 	*x = FleetDevice{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[117]
+	mi := &file_sluice_v1_operator_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11211,7 +11555,7 @@ func (x *FleetDevice) String() string {
 func (*FleetDevice) ProtoMessage() {}
 
 func (x *FleetDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[117]
+	mi := &file_sluice_v1_operator_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11224,7 +11568,7 @@ func (x *FleetDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetDevice.ProtoReflect.Descriptor instead.
 func (*FleetDevice) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{117}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *FleetDevice) GetId() string {
@@ -11338,7 +11682,7 @@ type GetMoneyRequest struct {
 
 func (x *GetMoneyRequest) Reset() {
 	*x = GetMoneyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[118]
+	mi := &file_sluice_v1_operator_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11350,7 +11694,7 @@ func (x *GetMoneyRequest) String() string {
 func (*GetMoneyRequest) ProtoMessage() {}
 
 func (x *GetMoneyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[118]
+	mi := &file_sluice_v1_operator_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11363,7 +11707,7 @@ func (x *GetMoneyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMoneyRequest.ProtoReflect.Descriptor instead.
 func (*GetMoneyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{118}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *GetMoneyRequest) GetHours() int64 {
@@ -11416,7 +11760,7 @@ type Money struct {
 
 func (x *Money) Reset() {
 	*x = Money{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[119]
+	mi := &file_sluice_v1_operator_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11428,7 +11772,7 @@ func (x *Money) String() string {
 func (*Money) ProtoMessage() {}
 
 func (x *Money) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[119]
+	mi := &file_sluice_v1_operator_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11441,7 +11785,7 @@ func (x *Money) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Money.ProtoReflect.Descriptor instead.
 func (*Money) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{119}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Money) GetPoints() []*MoneyPoint {
@@ -11500,7 +11844,7 @@ type LaterCorrection struct {
 
 func (x *LaterCorrection) Reset() {
 	*x = LaterCorrection{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[120]
+	mi := &file_sluice_v1_operator_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11512,7 +11856,7 @@ func (x *LaterCorrection) String() string {
 func (*LaterCorrection) ProtoMessage() {}
 
 func (x *LaterCorrection) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[120]
+	mi := &file_sluice_v1_operator_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11525,7 +11869,7 @@ func (x *LaterCorrection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaterCorrection.ProtoReflect.Descriptor instead.
 func (*LaterCorrection) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{120}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *LaterCorrection) GetCorrects() string {
@@ -11570,7 +11914,7 @@ type EntityMoney struct {
 
 func (x *EntityMoney) Reset() {
 	*x = EntityMoney{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[121]
+	mi := &file_sluice_v1_operator_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11582,7 +11926,7 @@ func (x *EntityMoney) String() string {
 func (*EntityMoney) ProtoMessage() {}
 
 func (x *EntityMoney) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[121]
+	mi := &file_sluice_v1_operator_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11595,7 +11939,7 @@ func (x *EntityMoney) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityMoney.ProtoReflect.Descriptor instead.
 func (*EntityMoney) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{121}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *EntityMoney) GetLegalEntity() string {
@@ -11663,7 +12007,7 @@ type MoneyPoint struct {
 
 func (x *MoneyPoint) Reset() {
 	*x = MoneyPoint{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[122]
+	mi := &file_sluice_v1_operator_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11675,7 +12019,7 @@ func (x *MoneyPoint) String() string {
 func (*MoneyPoint) ProtoMessage() {}
 
 func (x *MoneyPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[122]
+	mi := &file_sluice_v1_operator_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11688,7 +12032,7 @@ func (x *MoneyPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyPoint.ProtoReflect.Descriptor instead.
 func (*MoneyPoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{122}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *MoneyPoint) GetAtMs() int64 {
@@ -11841,7 +12185,7 @@ type MoneyDay struct {
 
 func (x *MoneyDay) Reset() {
 	*x = MoneyDay{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[123]
+	mi := &file_sluice_v1_operator_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11853,7 +12197,7 @@ func (x *MoneyDay) String() string {
 func (*MoneyDay) ProtoMessage() {}
 
 func (x *MoneyDay) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[123]
+	mi := &file_sluice_v1_operator_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11866,7 +12210,7 @@ func (x *MoneyDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyDay.ProtoReflect.Descriptor instead.
 func (*MoneyDay) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{123}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *MoneyDay) GetDay() string {
@@ -11912,7 +12256,7 @@ type MoneyTotals struct {
 
 func (x *MoneyTotals) Reset() {
 	*x = MoneyTotals{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[124]
+	mi := &file_sluice_v1_operator_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11924,7 +12268,7 @@ func (x *MoneyTotals) String() string {
 func (*MoneyTotals) ProtoMessage() {}
 
 func (x *MoneyTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[124]
+	mi := &file_sluice_v1_operator_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11937,7 +12281,7 @@ func (x *MoneyTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyTotals.ProtoReflect.Descriptor instead.
 func (*MoneyTotals) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{124}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *MoneyTotals) GetRevenue() int64 {
@@ -12096,7 +12440,7 @@ type GetPowerRequest struct {
 
 func (x *GetPowerRequest) Reset() {
 	*x = GetPowerRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[125]
+	mi := &file_sluice_v1_operator_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12108,7 +12452,7 @@ func (x *GetPowerRequest) String() string {
 func (*GetPowerRequest) ProtoMessage() {}
 
 func (x *GetPowerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[125]
+	mi := &file_sluice_v1_operator_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12121,7 +12465,7 @@ func (x *GetPowerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPowerRequest.ProtoReflect.Descriptor instead.
 func (*GetPowerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{125}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *GetPowerRequest) GetHours() int64 {
@@ -12151,7 +12495,7 @@ type Power struct {
 
 func (x *Power) Reset() {
 	*x = Power{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[126]
+	mi := &file_sluice_v1_operator_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12163,7 +12507,7 @@ func (x *Power) String() string {
 func (*Power) ProtoMessage() {}
 
 func (x *Power) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[126]
+	mi := &file_sluice_v1_operator_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12176,7 +12520,7 @@ func (x *Power) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Power.ProtoReflect.Descriptor instead.
 func (*Power) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{126}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Power) GetFromMs() int64 {
@@ -12266,7 +12610,7 @@ type PowerZone struct {
 
 func (x *PowerZone) Reset() {
 	*x = PowerZone{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[127]
+	mi := &file_sluice_v1_operator_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12278,7 +12622,7 @@ func (x *PowerZone) String() string {
 func (*PowerZone) ProtoMessage() {}
 
 func (x *PowerZone) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[127]
+	mi := &file_sluice_v1_operator_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12291,7 +12635,7 @@ func (x *PowerZone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerZone.ProtoReflect.Descriptor instead.
 func (*PowerZone) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{127}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *PowerZone) GetSite() string {
@@ -12405,7 +12749,7 @@ type PowerOrder struct {
 
 func (x *PowerOrder) Reset() {
 	*x = PowerOrder{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[128]
+	mi := &file_sluice_v1_operator_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12417,7 +12761,7 @@ func (x *PowerOrder) String() string {
 func (*PowerOrder) ProtoMessage() {}
 
 func (x *PowerOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[128]
+	mi := &file_sluice_v1_operator_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12430,7 +12774,7 @@ func (x *PowerOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerOrder.ProtoReflect.Descriptor instead.
 func (*PowerOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{128}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *PowerOrder) GetKind() string {
@@ -12526,7 +12870,7 @@ type PriceLine struct {
 
 func (x *PriceLine) Reset() {
 	*x = PriceLine{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[129]
+	mi := &file_sluice_v1_operator_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12538,7 +12882,7 @@ func (x *PriceLine) String() string {
 func (*PriceLine) ProtoMessage() {}
 
 func (x *PriceLine) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[129]
+	mi := &file_sluice_v1_operator_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12551,7 +12895,7 @@ func (x *PriceLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceLine.ProtoReflect.Descriptor instead.
 func (*PriceLine) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{129}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *PriceLine) GetSite() string {
@@ -12604,7 +12948,7 @@ type VerifyLedgerRequest struct {
 
 func (x *VerifyLedgerRequest) Reset() {
 	*x = VerifyLedgerRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[130]
+	mi := &file_sluice_v1_operator_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12616,7 +12960,7 @@ func (x *VerifyLedgerRequest) String() string {
 func (*VerifyLedgerRequest) ProtoMessage() {}
 
 func (x *VerifyLedgerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[130]
+	mi := &file_sluice_v1_operator_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12629,7 +12973,7 @@ func (x *VerifyLedgerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyLedgerRequest.ProtoReflect.Descriptor instead.
 func (*VerifyLedgerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{130}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{132}
 }
 
 type LedgerVerification struct {
@@ -12651,7 +12995,7 @@ type LedgerVerification struct {
 
 func (x *LedgerVerification) Reset() {
 	*x = LedgerVerification{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[131]
+	mi := &file_sluice_v1_operator_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12663,7 +13007,7 @@ func (x *LedgerVerification) String() string {
 func (*LedgerVerification) ProtoMessage() {}
 
 func (x *LedgerVerification) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[131]
+	mi := &file_sluice_v1_operator_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12676,7 +13020,7 @@ func (x *LedgerVerification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerVerification.ProtoReflect.Descriptor instead.
 func (*LedgerVerification) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{131}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *LedgerVerification) GetOk() bool {
@@ -12757,23 +13101,24 @@ func (x *LedgerVerification) GetUnknownMs() int64 {
 }
 
 type IssueTokenRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // node | server | person
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Roles         []string               `protobuf:"bytes,3,rep,name=roles,proto3" json:"roles,omitempty"`                  // of a person
-	LifeMs        int64                  `protobuf:"varint,4,opt,name=life_ms,json=lifeMs,proto3" json:"life_ms,omitempty"` // default 1 h of a join token, without end of a person's
-	Site          string                 `protobuf:"bytes,5,opt,name=site,proto3" json:"site,omitempty"`                    // where the node stands; a node that is named may register only there
-	Hall          string                 `protobuf:"bytes,6,opt,name=hall,proto3" json:"hall,omitempty"`
-	Rack          string                 `protobuf:"bytes,7,opt,name=rack,proto3" json:"rack,omitempty"`
-	Tenant        string                 `protobuf:"bytes,8,opt,name=tenant,proto3" json:"tenant,omitempty"` // in which alone a person's token is good; empty = all
-	Uses          int32                  `protobuf:"varint,9,opt,name=uses,proto3" json:"uses,omitempty"`    // how many machines a join token without a name admits; default 1
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// node | server | person | link. A link signs a browser in once, within an hour. Without a name it is for the caller.
+	Kind          string   `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Name          string   `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Roles         []string `protobuf:"bytes,3,rep,name=roles,proto3" json:"roles,omitempty"`                  // of a person
+	LifeMs        int64    `protobuf:"varint,4,opt,name=life_ms,json=lifeMs,proto3" json:"life_ms,omitempty"` // default 1 h of a join token, without end of a person's
+	Site          string   `protobuf:"bytes,5,opt,name=site,proto3" json:"site,omitempty"`                    // where the node stands; a node that is named may register only there
+	Hall          string   `protobuf:"bytes,6,opt,name=hall,proto3" json:"hall,omitempty"`
+	Rack          string   `protobuf:"bytes,7,opt,name=rack,proto3" json:"rack,omitempty"`
+	Tenant        string   `protobuf:"bytes,8,opt,name=tenant,proto3" json:"tenant,omitempty"` // in which alone a person's token is good; empty = all
+	Uses          int32    `protobuf:"varint,9,opt,name=uses,proto3" json:"uses,omitempty"`    // how many machines a join token without a name admits; default 1
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *IssueTokenRequest) Reset() {
 	*x = IssueTokenRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[132]
+	mi := &file_sluice_v1_operator_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12785,7 +13130,7 @@ func (x *IssueTokenRequest) String() string {
 func (*IssueTokenRequest) ProtoMessage() {}
 
 func (x *IssueTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[132]
+	mi := &file_sluice_v1_operator_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12798,7 +13143,7 @@ func (x *IssueTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueTokenRequest.ProtoReflect.Descriptor instead.
 func (*IssueTokenRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{132}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *IssueTokenRequest) GetKind() string {
@@ -12870,13 +13215,14 @@ type IssueTokenResponse struct {
 	JoinCommand    string                 `protobuf:"bytes,2,opt,name=join_command,json=joinCommand,proto3" json:"join_command,omitempty"`          // starts the agent of a node with this token
 	Note           string                 `protobuf:"bytes,3,opt,name=note,proto3" json:"note,omitempty"`                                           // says so where the token has no right until a binding names its person
 	InstallCommand string                 `protobuf:"bytes,4,opt,name=install_command,json=installCommand,proto3" json:"install_command,omitempty"` // joins a machine that has the packages, and starts its service
+	Link           string                 `protobuf:"bytes,5,opt,name=link,proto3" json:"link,omitempty"`                                           // of kind link: the dashboard's address with the token
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *IssueTokenResponse) Reset() {
 	*x = IssueTokenResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[133]
+	mi := &file_sluice_v1_operator_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12888,7 +13234,7 @@ func (x *IssueTokenResponse) String() string {
 func (*IssueTokenResponse) ProtoMessage() {}
 
 func (x *IssueTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[133]
+	mi := &file_sluice_v1_operator_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12901,7 +13247,7 @@ func (x *IssueTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueTokenResponse.ProtoReflect.Descriptor instead.
 func (*IssueTokenResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{133}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *IssueTokenResponse) GetToken() string {
@@ -12932,6 +13278,13 @@ func (x *IssueTokenResponse) GetInstallCommand() string {
 	return ""
 }
 
+func (x *IssueTokenResponse) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
 type WatchRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -12940,7 +13293,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[134]
+	mi := &file_sluice_v1_operator_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12952,7 +13305,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[134]
+	mi := &file_sluice_v1_operator_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12965,7 +13318,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{134}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{136}
 }
 
 // WatchResponse lists what changed since the stream's previous message.
@@ -12986,7 +13339,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[135]
+	mi := &file_sluice_v1_operator_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12998,7 +13351,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[135]
+	mi := &file_sluice_v1_operator_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13011,7 +13364,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{135}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *WatchResponse) GetLogIndex() uint64 {
@@ -13077,7 +13430,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[136]
+	mi := &file_sluice_v1_operator_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13089,7 +13442,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[136]
+	mi := &file_sluice_v1_operator_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13102,7 +13455,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{136}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *JobEvent) GetId() string {
@@ -13154,7 +13507,7 @@ type DeviceEvent struct {
 
 func (x *DeviceEvent) Reset() {
 	*x = DeviceEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[137]
+	mi := &file_sluice_v1_operator_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13166,7 +13519,7 @@ func (x *DeviceEvent) String() string {
 func (*DeviceEvent) ProtoMessage() {}
 
 func (x *DeviceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[137]
+	mi := &file_sluice_v1_operator_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13179,7 +13532,7 @@ func (x *DeviceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceEvent.ProtoReflect.Descriptor instead.
 func (*DeviceEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{137}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *DeviceEvent) GetId() string {
@@ -13229,7 +13582,7 @@ type DocumentEvent struct {
 
 func (x *DocumentEvent) Reset() {
 	*x = DocumentEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[138]
+	mi := &file_sluice_v1_operator_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13241,7 +13594,7 @@ func (x *DocumentEvent) String() string {
 func (*DocumentEvent) ProtoMessage() {}
 
 func (x *DocumentEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[138]
+	mi := &file_sluice_v1_operator_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13254,7 +13607,7 @@ func (x *DocumentEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DocumentEvent.ProtoReflect.Descriptor instead.
 func (*DocumentEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{138}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *DocumentEvent) GetKind() string {
@@ -13282,7 +13635,7 @@ var File_sluice_v1_operator_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
-	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/data.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x16sluice/v1/legacy.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x17sluice/v1/options.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x17sluice/v1/service.proto\x1a\x19sluice/v1/statement.proto\x1a\x14sluice/v1/step.proto\x1a\x17sluice/v1/storage.proto\x1a\x16sluice/v1/tenant.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/trend.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
+	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/data.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x16sluice/v1/legacy.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x17sluice/v1/options.proto\x1a\x15sluice/v1/proof.proto\x1a\x18sluice/v1/receiver.proto\x1a\x16sluice/v1/secret.proto\x1a\x17sluice/v1/service.proto\x1a\x19sluice/v1/statement.proto\x1a\x14sluice/v1/step.proto\x1a\x14sluice/v1/stop.proto\x1a\x17sluice/v1/storage.proto\x1a\x16sluice/v1/tenant.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/trend.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
 	"\x06Reason\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12+\n" +
@@ -13292,7 +13645,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
 	"\x04unit\x18\x04 \x01(\tR\x04unit\"\x12\n" +
-	"\x10GetStatusRequest\"\xb6\v\n" +
+	"\x10GetStatusRequest\"\xc6\f\n" +
 	"\x06Status\x12+\n" +
 	"\aservers\x18\x01 \x03(\v2\x11.sluice.v1.ServerR\aservers\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x12\n" +
@@ -13325,8 +13678,14 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05sites\x18\x18 \x03(\v2\x15.sluice.v1.SiteStatusR\x05sites\x12\x10\n" +
 	"\x03sim\x18\x19 \x01(\bR\x03sim\x12'\n" +
 	"\x0funstored_orders\x18\x1a \x03(\tR\x0eunstoredOrders\x12+\n" +
-	"\abudgets\x18\x1b \x03(\v2\x11.sluice.v1.BudgetR\abudgets\x129\n" +
-	"\rfeeds_failing\x18( \x03(\v2\x14.sluice.v1.FeedFaultR\ffeedsFailing\x12\x18\n" +
+	"\abudgets\x18\x1b \x03(\v2\x11.sluice.v1.BudgetR\abudgets\x12(\n" +
+	"\x06in_use\x18\x8c\x01 \x01(\v2\x10.sluice.v1.InUseR\x05inUse\x12\x15\n" +
+	"\x05small\x18\x8d\x01 \x01(\bR\x05small\x129\n" +
+	"\rfeeds_failing\x18( \x03(\v2\x14.sluice.v1.FeedFaultR\ffeedsFailing\x12\x1f\n" +
+	"\n" +
+	"unnotified\x18\xa0\x01 \x03(\tR\n" +
+	"unnotified\x12,\n" +
+	"\x11notifications_off\x18\xa1\x01 \x01(\bR\x10notificationsOff\x12\x18\n" +
 	"\atenants\x18Z \x03(\tR\atenants\x12>\n" +
 	"\n" +
 	"hashprices\x18< \x03(\v2\x18.sluice.v1.CoinHashpriceB\x04\xc0\xbc\x18\x01R\n" +
@@ -13380,7 +13739,17 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\tR\x05state\x12\x14\n" +
-	"\x05voter\x18\x04 \x01(\bR\x05voter\"\xbf\x01\n" +
+	"\x05voter\x18\x04 \x01(\bR\x05voter\"\xdb\x01\n" +
+	"\x05InUse\x12\x18\n" +
+	"\atenants\x18\x01 \x01(\bR\atenants\x12\x1e\n" +
+	"\n" +
+	"statements\x18\x02 \x01(\bR\n" +
+	"statements\x12\x18\n" +
+	"\atargets\x18\x03 \x01(\bR\atargets\x12%\n" +
+	"\x0edemand_charges\x18\x04 \x01(\bR\rdemandCharges\x12\x12\n" +
+	"\x04jobs\x18\x05 \x01(\bR\x04jobs\x12\x1a\n" +
+	"\bservices\x18\x06 \x01(\bR\bservices\x12'\n" +
+	"\x0fdemand_response\x18\a \x01(\bR\x0edemandResponse\"\xbf\x01\n" +
 	"\fDeviceCounts\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x03R\x05total\x12\x16\n" +
 	"\x06mining\x18\x02 \x01(\x03R\x06mining\x12\x1a\n" +
@@ -13639,7 +14008,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x10ListGpusResponse\x12\"\n" +
 	"\x04gpus\x18\x01 \x03(\v2\x0e.sluice.v1.GpuR\x04gpus\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x129\n" +
-	"\x19sites_adopting_by_default\x18\x03 \x03(\tR\x16sitesAdoptingByDefault\"\x87\x0f\n" +
+	"\x19sites_adopting_by_default\x18\x03 \x03(\tR\x16sitesAdoptingByDefault\"\xb3\x10\n" +
 	"\x03Gpu\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
@@ -13710,7 +14079,13 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\aaccount\x18\xbe\x01 \x01(\tR\aaccount\x12\x17\n" +
 	"\x06worker\x18\xbf\x01 \x01(\tR\x06worker\x12)\n" +
 	"\x05pools\x18\xc0\x01 \x03(\v2\x12.sluice.v1.GpuPoolR\x05pools\x12(\n" +
-	"\x0fawaits_adoption\x18\xc1\x01 \x01(\bR\x0eawaitsAdoption\"}\n" +
+	"\x0fawaits_adoption\x18\xc1\x01 \x01(\bR\x0eawaitsAdoption\x12!\n" +
+	"\fout_of_range\x18\xc8\x01 \x03(\tR\n" +
+	"outOfRange\x12\x1b\n" +
+	"\bincident\x18\xc9\x01 \x01(\tR\bincident\x12\x1b\n" +
+	"\bseverity\x18\xca\x01 \x01(\tR\bseverity\x12(\n" +
+	"\x10hot_from_milli_c\x18\xcb\x01 \x01(\x03R\rhotFromMilliC\x12#\n" +
+	"\rpower_limit_w\x18\xcc\x01 \x01(\x03R\vpowerLimitW\"}\n" +
 	"\aGpuPool\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\tR\aaccount\x12\x16\n" +
@@ -13825,7 +14200,25 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
 	"\x04hold\x18\x03 \x01(\bR\x04hold\x12#\n" +
-	"\rwithout_files\x18\t \x01(\bR\fwithoutFiles\"\xd9\x05\n" +
+	"\rwithout_files\x18\t \x01(\bR\fwithoutFiles\"\xca\x04\n" +
+	"\x13PreviewStopsRequest\x122\n" +
+	"\x05drain\x18\x01 \x01(\v2\x1c.sluice.v1.DrainNodesRequestR\x05drain\x12\x1d\n" +
+	"\n" +
+	"fence_node\x18\x02 \x01(\tR\tfenceNode\x12\x1f\n" +
+	"\vrevoke_node\x18\x03 \x01(\tR\n" +
+	"revokeNode\x12\x1f\n" +
+	"\vcancel_jobs\x18\x04 \x03(\tR\n" +
+	"cancelJobs\x12!\n" +
+	"\frequeue_jobs\x18\x05 \x03(\tR\vrequeueJobs\x12\x12\n" +
+	"\x04hold\x18\x06 \x01(\bR\x04hold\x12:\n" +
+	"\n" +
+	"update_job\x18\a \x01(\v2\x1b.sluice.v1.UpdateJobRequestR\tupdateJob\x12C\n" +
+	"\rapply_service\x18\b \x01(\v2\x1e.sluice.v1.ApplyServiceRequestR\fapplyService\x12C\n" +
+	"\rscale_service\x18\t \x01(\v2\x1e.sluice.v1.ScaleServiceRequestR\fscaleService\x12F\n" +
+	"\x0edelete_service\x18\n" +
+	" \x01(\v2\x1f.sluice.v1.DeleteServiceRequestR\rdeleteService\x12#\n" +
+	"\rremove_tenant\x18\v \x01(\tR\fremoveTenant\x124\n" +
+	"\x06policy\x18\f \x01(\v2\x1c.sluice.v1.PlanPolicyRequestR\x06policy\"\xd9\x05\n" +
 	"\x10UpdateJobRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -14002,12 +14395,13 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x10\n" +
 	"\x03end\x18\x03 \x01(\bR\x03end\x12\x12\n" +
-	"\x04node\x18n \x01(\tR\x04node\"j\n" +
+	"\x04node\x18n \x01(\tR\x04node\"\x83\x01\n" +
 	"\n" +
 	"GpuCooling\x12\x1f\n" +
 	"\vfan_percent\x18\x01 \x01(\x03R\n" +
 	"fanPercent\x12;\n" +
-	"\x1amemory_temperature_milli_c\x18\x02 \x01(\x03R\x17memoryTemperatureMilliC\"\x92\x01\n" +
+	"\x1amemory_temperature_milli_c\x18\x02 \x01(\x03R\x17memoryTemperatureMilliC\x12\x17\n" +
+	"\afan_rpm\x18\x03 \x01(\x03R\x06fanRpm\"\x92\x01\n" +
 	"\x0eGpuLogsRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06follow\x18\x02 \x01(\bR\x06follow\x12\x16\n" +
@@ -14020,9 +14414,10 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x10\n" +
 	"\x03end\x18\x03 \x01(\bR\x03end\x12\x10\n" +
 	"\x03run\x18\x04 \x01(\x03R\x03run\x12\x1b\n" +
-	"\trun_ended\x18\x05 \x01(\bR\brunEnded\"#\n" +
+	"\trun_ended\x18\x05 \x01(\bR\brunEnded\"F\n" +
 	"\x11ExplainGpuRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xfb\x05\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
+	"\fchanges_only\x18\x02 \x01(\bR\vchangesOnly\"\xfb\x05\n" +
 	"\x0eGpuExplanation\x12 \n" +
 	"\x03gpu\x18\x01 \x01(\v2\x0e.sluice.v1.GpuR\x03gpu\x12*\n" +
 	"\x04plan\x18\x02 \x01(\v2\x16.sluice.v1.PlanSummaryR\x04plan\x12\x1a\n" +
@@ -14217,7 +14612,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04what\x18\x03 \x01(\tR\x04what\x12\x16\n" +
-	"\x06fields\x18\x04 \x03(\tR\x06fields\"\xa5\b\n" +
+	"\x06fields\x18\x04 \x03(\tR\x06fields\"\x8f\t\n" +
 	"\n" +
 	"PolicyPlan\x12\x1f\n" +
 	"\vcheck_index\x18\x01 \x01(\x03R\n" +
@@ -14249,7 +14644,12 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\asummary\x18\x80\x01 \x01(\tR\asummary\x123\n" +
 	"\aeffects\x18\xa0\x01 \x03(\v2\x18.sluice.v1.PlannedEffectR\aeffects\x12\x1b\n" +
 	"\bwarnings\x18\xa1\x01 \x03(\tR\bwarnings\x12\x15\n" +
-	"\x05inert\x18\xa2\x01 \x01(\bR\x05inert\"\x88\x02\n" +
+	"\x05inert\x18\xa2\x01 \x01(\bR\x05inert\x12-\n" +
+	"\x05stops\x18\xa3\x01 \x01(\v2\x16.sluice.v1.StopPreviewR\x05stops\x12\x1f\n" +
+	"\n" +
+	"unmeasured\x18\xa4\x01 \x01(\bR\n" +
+	"unmeasured\x12\x18\n" +
+	"\aper_day\x18\xa5\x01 \x01(\bR\x06perDay\"\x88\x02\n" +
 	"\rPlannedEffect\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\adevices\x18\x02 \x01(\x03R\adevices\x12\x12\n" +
@@ -14564,12 +14964,13 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04hall\x18\x06 \x01(\tR\x04hall\x12\x12\n" +
 	"\x04rack\x18\a \x01(\tR\x04rack\x12\x16\n" +
 	"\x06tenant\x18\b \x01(\tR\x06tenant\x12\x12\n" +
-	"\x04uses\x18\t \x01(\x05R\x04uses\"\x8a\x01\n" +
+	"\x04uses\x18\t \x01(\x05R\x04uses\"\x9e\x01\n" +
 	"\x12IssueTokenResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12!\n" +
 	"\fjoin_command\x18\x02 \x01(\tR\vjoinCommand\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12'\n" +
-	"\x0finstall_command\x18\x04 \x01(\tR\x0einstallCommand\"\x0e\n" +
+	"\x0finstall_command\x18\x04 \x01(\tR\x0einstallCommand\x12\x12\n" +
+	"\x04link\x18\x05 \x01(\tR\x04link\"\x0e\n" +
 	"\fWatchRequest\"\x88\x02\n" +
 	"\rWatchResponse\x12\x1b\n" +
 	"\tlog_index\x18\x01 \x01(\x04R\blogIndex\x12\x12\n" +
@@ -14594,7 +14995,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rDocumentEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04what\x18\x03 \x01(\tR\x04what2\x8d4\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what2\xe67\n" +
 	"\bOperator\x12;\n" +
 	"\tGetStatus\x12\x1b.sluice.v1.GetStatusRequest\x1a\x11.sluice.v1.Status\x12F\n" +
 	"\tListNodes\x12\x1b.sluice.v1.ListNodesRequest\x1a\x1c.sluice.v1.ListNodesResponse\x12C\n" +
@@ -14609,7 +15010,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
 	"ReleaseJob\x12\x1c.sluice.v1.ReleaseJobRequest\x1a\x0e.sluice.v1.Job\x12:\n" +
 	"\n" +
-	"RequeueJob\x12\x1c.sluice.v1.RequeueJobRequest\x1a\x0e.sluice.v1.Job\x128\n" +
+	"RequeueJob\x12\x1c.sluice.v1.RequeueJobRequest\x1a\x0e.sluice.v1.Job\x12F\n" +
+	"\fPreviewStops\x12\x1e.sluice.v1.PreviewStopsRequest\x1a\x16.sluice.v1.StopPreview\x128\n" +
 	"\tUpdateJob\x12\x1b.sluice.v1.UpdateJobRequest\x1a\x0e.sluice.v1.Job\x12B\n" +
 	"\aJobLogs\x12\x19.sluice.v1.JobLogsRequest\x1a\x1a.sluice.v1.JobLogsResponse0\x01\x12F\n" +
 	"\tSignalJob\x12\x1b.sluice.v1.SignalJobRequest\x1a\x1c.sluice.v1.SignalJobResponse\x12C\n" +
@@ -14686,7 +15088,12 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\tSetSecret\x12\x1b.sluice.v1.SetSecretRequest\x1a\x11.sluice.v1.Secret\x12L\n" +
 	"\vListSecrets\x12\x1d.sluice.v1.ListSecretsRequest\x1a\x1e.sluice.v1.ListSecretsResponse\x12A\n" +
 	"\fDeleteSecret\x12\x1e.sluice.v1.DeleteSecretRequest\x1a\x11.sluice.v1.Secret\x12R\n" +
-	"\rRotateSecrets\x12\x1f.sluice.v1.RotateSecretsRequest\x1a .sluice.v1.RotateSecretsResponse\x12H\n" +
+	"\rRotateSecrets\x12\x1f.sluice.v1.RotateSecretsRequest\x1a .sluice.v1.RotateSecretsResponse\x12R\n" +
+	"\rListReceivers\x12\x1f.sluice.v1.ListReceiversRequest\x1a .sluice.v1.ListReceiversResponse\x12A\n" +
+	"\vSetReceiver\x12\x1d.sluice.v1.SetReceiverRequest\x1a\x13.sluice.v1.Receiver\x12G\n" +
+	"\x0eDeleteReceiver\x12 .sluice.v1.DeleteReceiverRequest\x1a\x13.sluice.v1.Receiver\x12O\n" +
+	"\fTestReceiver\x12\x1e.sluice.v1.TestReceiverRequest\x1a\x1f.sluice.v1.TestReceiverResponse\x12^\n" +
+	"\x11FindTelegramChats\x12#.sluice.v1.FindTelegramChatsRequest\x1a$.sluice.v1.FindTelegramChatsResponse\x12H\n" +
 	"\fRemoveTenant\x12\x1e.sluice.v1.RemoveTenantRequest\x1a\x18.sluice.v1.TenantRemoval\x12R\n" +
 	"\rListIncidents\x12\x1f.sluice.v1.ListIncidentsRequest\x1a .sluice.v1.ListIncidentsResponse\x12C\n" +
 	"\fTakeIncident\x12\x1e.sluice.v1.TakeIncidentRequest\x1a\x13.sluice.v1.Incident\x12C\n" +
@@ -14718,619 +15125,652 @@ func file_sluice_v1_operator_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_operator_proto_rawDescData
 }
 
-var file_sluice_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 145)
+var file_sluice_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 147)
 var file_sluice_v1_operator_proto_goTypes = []any{
-	(*Reason)(nil),                   // 0: sluice.v1.Reason
-	(*Figure)(nil),                   // 1: sluice.v1.Figure
-	(*GetStatusRequest)(nil),         // 2: sluice.v1.GetStatusRequest
-	(*Status)(nil),                   // 3: sluice.v1.Status
-	(*Budget)(nil),                   // 4: sluice.v1.Budget
-	(*HighestDraw)(nil),              // 5: sluice.v1.HighestDraw
-	(*Promise)(nil),                  // 6: sluice.v1.Promise
-	(*SiteStatus)(nil),               // 7: sluice.v1.SiteStatus
-	(*Server)(nil),                   // 8: sluice.v1.Server
-	(*DeviceCounts)(nil),             // 9: sluice.v1.DeviceCounts
-	(*PowerNow)(nil),                 // 10: sluice.v1.PowerNow
-	(*MoneyPerHour)(nil),             // 11: sluice.v1.MoneyPerHour
-	(*PlanSummary)(nil),              // 12: sluice.v1.PlanSummary
-	(*JobCounts)(nil),                // 13: sluice.v1.JobCounts
-	(*Quote)(nil),                    // 14: sluice.v1.Quote
-	(*CoinHashprice)(nil),            // 15: sluice.v1.CoinHashprice
-	(*Conversion)(nil),               // 16: sluice.v1.Conversion
-	(*FeedFault)(nil),                // 17: sluice.v1.FeedFault
-	(*CheckFeedRequest)(nil),         // 18: sluice.v1.CheckFeedRequest
-	(*FeedSeries)(nil),               // 19: sluice.v1.FeedSeries
-	(*FeedPoint)(nil),                // 20: sluice.v1.FeedPoint
-	(*ListCoinsRequest)(nil),         // 21: sluice.v1.ListCoinsRequest
-	(*ListCoinsResponse)(nil),        // 22: sluice.v1.ListCoinsResponse
-	(*ListedCoin)(nil),               // 23: sluice.v1.ListedCoin
-	(*CoinAdvice)(nil),               // 24: sluice.v1.CoinAdvice
-	(*TargetStatus)(nil),             // 25: sluice.v1.TargetStatus
-	(*ListTargetsRequest)(nil),       // 26: sluice.v1.ListTargetsRequest
-	(*ListTargetsResponse)(nil),      // 27: sluice.v1.ListTargetsResponse
-	(*GetTargetHistoryRequest)(nil),  // 28: sluice.v1.GetTargetHistoryRequest
-	(*TargetHistory)(nil),            // 29: sluice.v1.TargetHistory
-	(*TargetDay)(nil),                // 30: sluice.v1.TargetDay
-	(*TargetMiss)(nil),               // 31: sluice.v1.TargetMiss
-	(*ExplainTargetRequest)(nil),     // 32: sluice.v1.ExplainTargetRequest
-	(*TargetExplanation)(nil),        // 33: sluice.v1.TargetExplanation
-	(*TargetStake)(nil),              // 34: sluice.v1.TargetStake
-	(*TargetDate)(nil),               // 35: sluice.v1.TargetDate
-	(*ListNodesRequest)(nil),         // 36: sluice.v1.ListNodesRequest
-	(*ListNodesResponse)(nil),        // 37: sluice.v1.ListNodesResponse
-	(*Node)(nil),                     // 38: sluice.v1.Node
-	(*NodeGpus)(nil),                 // 39: sluice.v1.NodeGpus
-	(*NodeDriver)(nil),               // 40: sluice.v1.NodeDriver
-	(*ListGpusRequest)(nil),          // 41: sluice.v1.ListGpusRequest
-	(*ListGpusResponse)(nil),         // 42: sluice.v1.ListGpusResponse
-	(*Gpu)(nil),                      // 43: sluice.v1.Gpu
-	(*GpuPool)(nil),                  // 44: sluice.v1.GpuPool
-	(*Defies)(nil),                   // 45: sluice.v1.Defies
-	(*MiningFailure)(nil),            // 46: sluice.v1.MiningFailure
-	(*SubmitJobRequest)(nil),         // 47: sluice.v1.SubmitJobRequest
-	(*SubmitJobResponse)(nil),        // 48: sluice.v1.SubmitJobResponse
-	(*ListJobsRequest)(nil),          // 49: sluice.v1.ListJobsRequest
-	(*ListJobsResponse)(nil),         // 50: sluice.v1.ListJobsResponse
-	(*GetJobRequest)(nil),            // 51: sluice.v1.GetJobRequest
-	(*CancelJobRequest)(nil),         // 52: sluice.v1.CancelJobRequest
-	(*HoldJobRequest)(nil),           // 53: sluice.v1.HoldJobRequest
-	(*ReleaseJobRequest)(nil),        // 54: sluice.v1.ReleaseJobRequest
-	(*RequeueJobRequest)(nil),        // 55: sluice.v1.RequeueJobRequest
-	(*UpdateJobRequest)(nil),         // 56: sluice.v1.UpdateJobRequest
-	(*JobConditions)(nil),            // 57: sluice.v1.JobConditions
-	(*JobCondition)(nil),             // 58: sluice.v1.JobCondition
-	(*Job)(nil),                      // 59: sluice.v1.Job
-	(*StartTrial)(nil),               // 60: sluice.v1.StartTrial
-	(*ImagePull)(nil),                // 61: sluice.v1.ImagePull
-	(*Checkpoint)(nil),               // 62: sluice.v1.Checkpoint
-	(*LostWork)(nil),                 // 63: sluice.v1.LostWork
-	(*Attempt)(nil),                  // 64: sluice.v1.Attempt
-	(*Spent)(nil),                    // 65: sluice.v1.Spent
-	(*Progress)(nil),                 // 66: sluice.v1.Progress
-	(*JobLogsRequest)(nil),           // 67: sluice.v1.JobLogsRequest
-	(*JobLogsResponse)(nil),          // 68: sluice.v1.JobLogsResponse
-	(*GpuCooling)(nil),               // 69: sluice.v1.GpuCooling
-	(*GpuLogsRequest)(nil),           // 70: sluice.v1.GpuLogsRequest
-	(*GpuLogsResponse)(nil),          // 71: sluice.v1.GpuLogsResponse
-	(*ExplainGpuRequest)(nil),        // 72: sluice.v1.ExplainGpuRequest
-	(*GpuExplanation)(nil),           // 73: sluice.v1.GpuExplanation
-	(*Breakdown)(nil),                // 74: sluice.v1.Breakdown
-	(*Alternative)(nil),              // 75: sluice.v1.Alternative
-	(*ExplainJobRequest)(nil),        // 76: sluice.v1.ExplainJobRequest
-	(*JobExplanation)(nil),           // 77: sluice.v1.JobExplanation
-	(*ListPoliciesRequest)(nil),      // 78: sluice.v1.ListPoliciesRequest
-	(*ListPoliciesResponse)(nil),     // 79: sluice.v1.ListPoliciesResponse
-	(*ContractPeriod)(nil),           // 80: sluice.v1.ContractPeriod
-	(*PolicySchema)(nil),             // 81: sluice.v1.PolicySchema
-	(*KindSchema)(nil),               // 82: sluice.v1.KindSchema
-	(*KeySchema)(nil),                // 83: sluice.v1.KeySchema
-	(*LimitsPreview)(nil),            // 84: sluice.v1.LimitsPreview
-	(*Policy)(nil),                   // 85: sluice.v1.Policy
-	(*PoolUse)(nil),                  // 86: sluice.v1.PoolUse
-	(*CheckPoolRequest)(nil),         // 87: sluice.v1.CheckPoolRequest
-	(*CheckPoolResponse)(nil),        // 88: sluice.v1.CheckPoolResponse
-	(*PoolLogin)(nil),                // 89: sluice.v1.PoolLogin
-	(*PlanPolicyRequest)(nil),        // 90: sluice.v1.PlanPolicyRequest
-	(*ApplyPolicyRequest)(nil),       // 91: sluice.v1.ApplyPolicyRequest
-	(*ApplyPolicyResponse)(nil),      // 92: sluice.v1.ApplyPolicyResponse
-	(*Proposal)(nil),                 // 93: sluice.v1.Proposal
-	(*ListProposalsRequest)(nil),     // 94: sluice.v1.ListProposalsRequest
-	(*ListProposalsResponse)(nil),    // 95: sluice.v1.ListProposalsResponse
-	(*JudgeProposalRequest)(nil),     // 96: sluice.v1.JudgeProposalRequest
-	(*PolicyChange)(nil),             // 97: sluice.v1.PolicyChange
-	(*PolicyPlan)(nil),               // 98: sluice.v1.PolicyPlan
-	(*PlannedEffect)(nil),            // 99: sluice.v1.PlannedEffect
-	(*PlannedOrder)(nil),             // 100: sluice.v1.PlannedOrder
-	(*PreviewLine)(nil),              // 101: sluice.v1.PreviewLine
-	(*PlannedMove)(nil),              // 102: sluice.v1.PlannedMove
-	(*GetTimelineRequest)(nil),       // 103: sluice.v1.GetTimelineRequest
-	(*Timeline)(nil),                 // 104: sluice.v1.Timeline
-	(*DeviceTimeline)(nil),           // 105: sluice.v1.DeviceTimeline
-	(*Interval)(nil),                 // 106: sluice.v1.Interval
-	(*PriceStep)(nil),                // 107: sluice.v1.PriceStep
-	(*GetFleetRequest)(nil),          // 108: sluice.v1.GetFleetRequest
-	(*Fleet)(nil),                    // 109: sluice.v1.Fleet
-	(*PlaceMoney)(nil),               // 110: sluice.v1.PlaceMoney
-	(*FleetRow)(nil),                 // 111: sluice.v1.FleetRow
-	(*GetFleetPastRequest)(nil),      // 112: sluice.v1.GetFleetPastRequest
-	(*FleetPast)(nil),                // 113: sluice.v1.FleetPast
-	(*FleetLane)(nil),                // 114: sluice.v1.FleetLane
-	(*FleetUse)(nil),                 // 115: sluice.v1.FleetUse
-	(*FleetStretch)(nil),             // 116: sluice.v1.FleetStretch
-	(*FleetDevice)(nil),              // 117: sluice.v1.FleetDevice
-	(*GetMoneyRequest)(nil),          // 118: sluice.v1.GetMoneyRequest
-	(*Money)(nil),                    // 119: sluice.v1.Money
-	(*LaterCorrection)(nil),          // 120: sluice.v1.LaterCorrection
-	(*EntityMoney)(nil),              // 121: sluice.v1.EntityMoney
-	(*MoneyPoint)(nil),               // 122: sluice.v1.MoneyPoint
-	(*MoneyDay)(nil),                 // 123: sluice.v1.MoneyDay
-	(*MoneyTotals)(nil),              // 124: sluice.v1.MoneyTotals
-	(*GetPowerRequest)(nil),          // 125: sluice.v1.GetPowerRequest
-	(*Power)(nil),                    // 126: sluice.v1.Power
-	(*PowerZone)(nil),                // 127: sluice.v1.PowerZone
-	(*PowerOrder)(nil),               // 128: sluice.v1.PowerOrder
-	(*PriceLine)(nil),                // 129: sluice.v1.PriceLine
-	(*VerifyLedgerRequest)(nil),      // 130: sluice.v1.VerifyLedgerRequest
-	(*LedgerVerification)(nil),       // 131: sluice.v1.LedgerVerification
-	(*IssueTokenRequest)(nil),        // 132: sluice.v1.IssueTokenRequest
-	(*IssueTokenResponse)(nil),       // 133: sluice.v1.IssueTokenResponse
-	(*WatchRequest)(nil),             // 134: sluice.v1.WatchRequest
-	(*WatchResponse)(nil),            // 135: sluice.v1.WatchResponse
-	(*JobEvent)(nil),                 // 136: sluice.v1.JobEvent
-	(*DeviceEvent)(nil),              // 137: sluice.v1.DeviceEvent
-	(*DocumentEvent)(nil),            // 138: sluice.v1.DocumentEvent
-	nil,                              // 139: sluice.v1.MoneyPerHour.RevenueByKindEntry
-	nil,                              // 140: sluice.v1.ListJobsResponse.PhasesEntry
-	nil,                              // 141: sluice.v1.ListJobsResponse.TenantsEntry
-	nil,                              // 142: sluice.v1.ListJobsResponse.ActionableEntry
-	nil,                              // 143: sluice.v1.UpdateJobRequest.EnvEntry
-	nil,                              // 144: sluice.v1.Job.SweepPhasesEntry
-	(*Condition)(nil),                // 145: sluice.v1.Condition
-	(*DrainGroup)(nil),               // 146: sluice.v1.DrainGroup
-	(*Hashrate)(nil),                 // 147: sluice.v1.Hashrate
-	(*EnergyQuota)(nil),              // 148: sluice.v1.EnergyQuota
-	(*Floor)(nil),                    // 149: sluice.v1.Floor
-	(*NodeMaintenance)(nil),          // 150: sluice.v1.NodeMaintenance
-	(*Isolation)(nil),                // 151: sluice.v1.Isolation
-	(*Benchmark)(nil),                // 152: sluice.v1.Benchmark
-	(*Card)(nil),                     // 153: sluice.v1.Card
-	(*StoredFiles)(nil),              // 154: sluice.v1.StoredFiles
-	(*SafeCopy)(nil),                 // 155: sluice.v1.SafeCopy
-	(*Usage)(nil),                    // 156: sluice.v1.Usage
-	(*NextStep)(nil),                 // 157: sluice.v1.NextStep
-	(*DayCost)(nil),                  // 158: sluice.v1.DayCost
-	(*CoinAmount)(nil),               // 159: sluice.v1.CoinAmount
-	(*TendDevicesRequest)(nil),       // 160: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),         // 161: sluice.v1.SignalJobRequest
-	(*ListJobFilesRequest)(nil),      // 162: sluice.v1.ListJobFilesRequest
-	(*DeleteJobFilesRequest)(nil),    // 163: sluice.v1.DeleteJobFilesRequest
-	(*GetDiskUsageRequest)(nil),      // 164: sluice.v1.GetDiskUsageRequest
-	(*SaveDataSetRequest)(nil),       // 165: sluice.v1.SaveDataSetRequest
-	(*Visit)(nil),                    // 166: sluice.v1.Visit
-	(*ReadJobFilesRequest)(nil),      // 167: sluice.v1.ReadJobFilesRequest
-	(*ApplyServiceRequest)(nil),      // 168: sluice.v1.ApplyServiceRequest
-	(*ScaleServiceRequest)(nil),      // 169: sluice.v1.ScaleServiceRequest
-	(*ListServicesRequest)(nil),      // 170: sluice.v1.ListServicesRequest
-	(*GetServiceRequest)(nil),        // 171: sluice.v1.GetServiceRequest
-	(*DeleteServiceRequest)(nil),     // 172: sluice.v1.DeleteServiceRequest
-	(*ListEndpointsRequest)(nil),     // 173: sluice.v1.ListEndpointsRequest
-	(*GetObligationsRequest)(nil),    // 174: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),   // 175: sluice.v1.ComparePoliciesRequest
-	(*GetAnswerProgressRequest)(nil), // 176: sluice.v1.GetAnswerProgressRequest
-	(*GetPlanAheadRequest)(nil),      // 177: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),          // 178: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),         // 179: sluice.v1.PriceRentRequest
-	(*GetTrendRequest)(nil),          // 180: sluice.v1.GetTrendRequest
-	(*PastRequest)(nil),              // 181: sluice.v1.PastRequest
-	(*GetBooksRequest)(nil),          // 182: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),        // 183: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),        // 184: sluice.v1.CloseMonthRequest
-	(*ReviewMonthRequest)(nil),       // 185: sluice.v1.ReviewMonthRequest
-	(*ImportPaymentsRequest)(nil),    // 186: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),      // 187: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),       // 188: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),        // 189: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),           // 190: sluice.v1.RepriceRequest
-	(*ListStatementsRequest)(nil),    // 191: sluice.v1.ListStatementsRequest
-	(*GiveCreditRequest)(nil),        // 192: sluice.v1.GiveCreditRequest
-	(*GetBridgeRequest)(nil),         // 193: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),    // 194: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),       // 195: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),        // 196: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),       // 197: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),         // 198: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),       // 199: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),      // 200: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),     // 201: sluice.v1.RotateSecretsRequest
-	(*RemoveTenantRequest)(nil),      // 202: sluice.v1.RemoveTenantRequest
-	(*ListIncidentsRequest)(nil),     // 203: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),      // 204: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),      // 205: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),         // 206: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),      // 207: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),       // 208: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),         // 209: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),          // 210: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),       // 211: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),        // 212: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),       // 213: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),          // 214: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),         // 215: sluice.v1.GetCallerRequest
-	(*ListLegacyRequest)(nil),        // 216: sluice.v1.ListLegacyRequest
-	(*TendDevicesResponse)(nil),      // 217: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),        // 218: sluice.v1.SignalJobResponse
-	(*FileList)(nil),                 // 219: sluice.v1.FileList
-	(*GetDiskUsageResponse)(nil),     // 220: sluice.v1.GetDiskUsageResponse
-	(*SaveDataSetResponse)(nil),      // 221: sluice.v1.SaveDataSetResponse
-	(*VisitReply)(nil),               // 222: sluice.v1.VisitReply
-	(*ReadJobFilesResponse)(nil),     // 223: sluice.v1.ReadJobFilesResponse
-	(*ApplyServiceResponse)(nil),     // 224: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),     // 225: sluice.v1.ListServicesResponse
-	(*Service)(nil),                  // 226: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),    // 227: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),              // 228: sluice.v1.Obligations
-	(*PolicyComparison)(nil),         // 229: sluice.v1.PolicyComparison
-	(*AnswerProgress)(nil),           // 230: sluice.v1.AnswerProgress
-	(*PlanAhead)(nil),                // 231: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                 // 232: sluice.v1.JobPrice
-	(*RentPrices)(nil),               // 233: sluice.v1.RentPrices
-	(*Trend)(nil),                    // 234: sluice.v1.Trend
-	(*PlaceTrend)(nil),               // 235: sluice.v1.PlaceTrend
-	(*Dip)(nil),                      // 236: sluice.v1.Dip
-	(*PastIncidents)(nil),            // 237: sluice.v1.PastIncidents
-	(*Books)(nil),                    // 238: sluice.v1.Books
-	(*ListMonthsResponse)(nil),       // 239: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                    // 240: sluice.v1.Month
-	(*MonthReview)(nil),              // 241: sluice.v1.MonthReview
-	(*ImportPaymentsResponse)(nil),   // 242: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),     // 243: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),      // 244: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),            // 245: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),          // 246: sluice.v1.RepriceResponse
-	(*ListStatementsResponse)(nil),   // 247: sluice.v1.ListStatementsResponse
-	(*GiveCreditResponse)(nil),       // 248: sluice.v1.GiveCreditResponse
-	(*Bridge)(nil),                   // 249: sluice.v1.Bridge
-	(*TenantCosts)(nil),              // 250: sluice.v1.TenantCosts
-	(*BooksFile)(nil),                // 251: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),       // 252: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),      // 253: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                   // 254: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),      // 255: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),    // 256: sluice.v1.RotateSecretsResponse
-	(*TenantRemoval)(nil),            // 257: sluice.v1.TenantRemoval
-	(*ListIncidentsResponse)(nil),    // 258: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                 // 259: sluice.v1.Incident
-	(*ListAuditResponse)(nil),        // 260: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),                // 261: sluice.v1.AuditHead
-	(*AuditVerification)(nil),        // 262: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),        // 263: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                    // 264: sluice.v1.Proof
-	(*Quarters)(nil),                 // 265: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),       // 266: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),      // 267: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),         // 268: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                   // 269: sluice.v1.Caller
-	(*ListLegacyResponse)(nil),       // 270: sluice.v1.ListLegacyResponse
+	(*Reason)(nil),                    // 0: sluice.v1.Reason
+	(*Figure)(nil),                    // 1: sluice.v1.Figure
+	(*GetStatusRequest)(nil),          // 2: sluice.v1.GetStatusRequest
+	(*Status)(nil),                    // 3: sluice.v1.Status
+	(*Budget)(nil),                    // 4: sluice.v1.Budget
+	(*HighestDraw)(nil),               // 5: sluice.v1.HighestDraw
+	(*Promise)(nil),                   // 6: sluice.v1.Promise
+	(*SiteStatus)(nil),                // 7: sluice.v1.SiteStatus
+	(*Server)(nil),                    // 8: sluice.v1.Server
+	(*InUse)(nil),                     // 9: sluice.v1.InUse
+	(*DeviceCounts)(nil),              // 10: sluice.v1.DeviceCounts
+	(*PowerNow)(nil),                  // 11: sluice.v1.PowerNow
+	(*MoneyPerHour)(nil),              // 12: sluice.v1.MoneyPerHour
+	(*PlanSummary)(nil),               // 13: sluice.v1.PlanSummary
+	(*JobCounts)(nil),                 // 14: sluice.v1.JobCounts
+	(*Quote)(nil),                     // 15: sluice.v1.Quote
+	(*CoinHashprice)(nil),             // 16: sluice.v1.CoinHashprice
+	(*Conversion)(nil),                // 17: sluice.v1.Conversion
+	(*FeedFault)(nil),                 // 18: sluice.v1.FeedFault
+	(*CheckFeedRequest)(nil),          // 19: sluice.v1.CheckFeedRequest
+	(*FeedSeries)(nil),                // 20: sluice.v1.FeedSeries
+	(*FeedPoint)(nil),                 // 21: sluice.v1.FeedPoint
+	(*ListCoinsRequest)(nil),          // 22: sluice.v1.ListCoinsRequest
+	(*ListCoinsResponse)(nil),         // 23: sluice.v1.ListCoinsResponse
+	(*ListedCoin)(nil),                // 24: sluice.v1.ListedCoin
+	(*CoinAdvice)(nil),                // 25: sluice.v1.CoinAdvice
+	(*TargetStatus)(nil),              // 26: sluice.v1.TargetStatus
+	(*ListTargetsRequest)(nil),        // 27: sluice.v1.ListTargetsRequest
+	(*ListTargetsResponse)(nil),       // 28: sluice.v1.ListTargetsResponse
+	(*GetTargetHistoryRequest)(nil),   // 29: sluice.v1.GetTargetHistoryRequest
+	(*TargetHistory)(nil),             // 30: sluice.v1.TargetHistory
+	(*TargetDay)(nil),                 // 31: sluice.v1.TargetDay
+	(*TargetMiss)(nil),                // 32: sluice.v1.TargetMiss
+	(*ExplainTargetRequest)(nil),      // 33: sluice.v1.ExplainTargetRequest
+	(*TargetExplanation)(nil),         // 34: sluice.v1.TargetExplanation
+	(*TargetStake)(nil),               // 35: sluice.v1.TargetStake
+	(*TargetDate)(nil),                // 36: sluice.v1.TargetDate
+	(*ListNodesRequest)(nil),          // 37: sluice.v1.ListNodesRequest
+	(*ListNodesResponse)(nil),         // 38: sluice.v1.ListNodesResponse
+	(*Node)(nil),                      // 39: sluice.v1.Node
+	(*NodeGpus)(nil),                  // 40: sluice.v1.NodeGpus
+	(*NodeDriver)(nil),                // 41: sluice.v1.NodeDriver
+	(*ListGpusRequest)(nil),           // 42: sluice.v1.ListGpusRequest
+	(*ListGpusResponse)(nil),          // 43: sluice.v1.ListGpusResponse
+	(*Gpu)(nil),                       // 44: sluice.v1.Gpu
+	(*GpuPool)(nil),                   // 45: sluice.v1.GpuPool
+	(*Defies)(nil),                    // 46: sluice.v1.Defies
+	(*MiningFailure)(nil),             // 47: sluice.v1.MiningFailure
+	(*SubmitJobRequest)(nil),          // 48: sluice.v1.SubmitJobRequest
+	(*SubmitJobResponse)(nil),         // 49: sluice.v1.SubmitJobResponse
+	(*ListJobsRequest)(nil),           // 50: sluice.v1.ListJobsRequest
+	(*ListJobsResponse)(nil),          // 51: sluice.v1.ListJobsResponse
+	(*GetJobRequest)(nil),             // 52: sluice.v1.GetJobRequest
+	(*CancelJobRequest)(nil),          // 53: sluice.v1.CancelJobRequest
+	(*HoldJobRequest)(nil),            // 54: sluice.v1.HoldJobRequest
+	(*ReleaseJobRequest)(nil),         // 55: sluice.v1.ReleaseJobRequest
+	(*RequeueJobRequest)(nil),         // 56: sluice.v1.RequeueJobRequest
+	(*PreviewStopsRequest)(nil),       // 57: sluice.v1.PreviewStopsRequest
+	(*UpdateJobRequest)(nil),          // 58: sluice.v1.UpdateJobRequest
+	(*JobConditions)(nil),             // 59: sluice.v1.JobConditions
+	(*JobCondition)(nil),              // 60: sluice.v1.JobCondition
+	(*Job)(nil),                       // 61: sluice.v1.Job
+	(*StartTrial)(nil),                // 62: sluice.v1.StartTrial
+	(*ImagePull)(nil),                 // 63: sluice.v1.ImagePull
+	(*Checkpoint)(nil),                // 64: sluice.v1.Checkpoint
+	(*LostWork)(nil),                  // 65: sluice.v1.LostWork
+	(*Attempt)(nil),                   // 66: sluice.v1.Attempt
+	(*Spent)(nil),                     // 67: sluice.v1.Spent
+	(*Progress)(nil),                  // 68: sluice.v1.Progress
+	(*JobLogsRequest)(nil),            // 69: sluice.v1.JobLogsRequest
+	(*JobLogsResponse)(nil),           // 70: sluice.v1.JobLogsResponse
+	(*GpuCooling)(nil),                // 71: sluice.v1.GpuCooling
+	(*GpuLogsRequest)(nil),            // 72: sluice.v1.GpuLogsRequest
+	(*GpuLogsResponse)(nil),           // 73: sluice.v1.GpuLogsResponse
+	(*ExplainGpuRequest)(nil),         // 74: sluice.v1.ExplainGpuRequest
+	(*GpuExplanation)(nil),            // 75: sluice.v1.GpuExplanation
+	(*Breakdown)(nil),                 // 76: sluice.v1.Breakdown
+	(*Alternative)(nil),               // 77: sluice.v1.Alternative
+	(*ExplainJobRequest)(nil),         // 78: sluice.v1.ExplainJobRequest
+	(*JobExplanation)(nil),            // 79: sluice.v1.JobExplanation
+	(*ListPoliciesRequest)(nil),       // 80: sluice.v1.ListPoliciesRequest
+	(*ListPoliciesResponse)(nil),      // 81: sluice.v1.ListPoliciesResponse
+	(*ContractPeriod)(nil),            // 82: sluice.v1.ContractPeriod
+	(*PolicySchema)(nil),              // 83: sluice.v1.PolicySchema
+	(*KindSchema)(nil),                // 84: sluice.v1.KindSchema
+	(*KeySchema)(nil),                 // 85: sluice.v1.KeySchema
+	(*LimitsPreview)(nil),             // 86: sluice.v1.LimitsPreview
+	(*Policy)(nil),                    // 87: sluice.v1.Policy
+	(*PoolUse)(nil),                   // 88: sluice.v1.PoolUse
+	(*CheckPoolRequest)(nil),          // 89: sluice.v1.CheckPoolRequest
+	(*CheckPoolResponse)(nil),         // 90: sluice.v1.CheckPoolResponse
+	(*PoolLogin)(nil),                 // 91: sluice.v1.PoolLogin
+	(*PlanPolicyRequest)(nil),         // 92: sluice.v1.PlanPolicyRequest
+	(*ApplyPolicyRequest)(nil),        // 93: sluice.v1.ApplyPolicyRequest
+	(*ApplyPolicyResponse)(nil),       // 94: sluice.v1.ApplyPolicyResponse
+	(*Proposal)(nil),                  // 95: sluice.v1.Proposal
+	(*ListProposalsRequest)(nil),      // 96: sluice.v1.ListProposalsRequest
+	(*ListProposalsResponse)(nil),     // 97: sluice.v1.ListProposalsResponse
+	(*JudgeProposalRequest)(nil),      // 98: sluice.v1.JudgeProposalRequest
+	(*PolicyChange)(nil),              // 99: sluice.v1.PolicyChange
+	(*PolicyPlan)(nil),                // 100: sluice.v1.PolicyPlan
+	(*PlannedEffect)(nil),             // 101: sluice.v1.PlannedEffect
+	(*PlannedOrder)(nil),              // 102: sluice.v1.PlannedOrder
+	(*PreviewLine)(nil),               // 103: sluice.v1.PreviewLine
+	(*PlannedMove)(nil),               // 104: sluice.v1.PlannedMove
+	(*GetTimelineRequest)(nil),        // 105: sluice.v1.GetTimelineRequest
+	(*Timeline)(nil),                  // 106: sluice.v1.Timeline
+	(*DeviceTimeline)(nil),            // 107: sluice.v1.DeviceTimeline
+	(*Interval)(nil),                  // 108: sluice.v1.Interval
+	(*PriceStep)(nil),                 // 109: sluice.v1.PriceStep
+	(*GetFleetRequest)(nil),           // 110: sluice.v1.GetFleetRequest
+	(*Fleet)(nil),                     // 111: sluice.v1.Fleet
+	(*PlaceMoney)(nil),                // 112: sluice.v1.PlaceMoney
+	(*FleetRow)(nil),                  // 113: sluice.v1.FleetRow
+	(*GetFleetPastRequest)(nil),       // 114: sluice.v1.GetFleetPastRequest
+	(*FleetPast)(nil),                 // 115: sluice.v1.FleetPast
+	(*FleetLane)(nil),                 // 116: sluice.v1.FleetLane
+	(*FleetUse)(nil),                  // 117: sluice.v1.FleetUse
+	(*FleetStretch)(nil),              // 118: sluice.v1.FleetStretch
+	(*FleetDevice)(nil),               // 119: sluice.v1.FleetDevice
+	(*GetMoneyRequest)(nil),           // 120: sluice.v1.GetMoneyRequest
+	(*Money)(nil),                     // 121: sluice.v1.Money
+	(*LaterCorrection)(nil),           // 122: sluice.v1.LaterCorrection
+	(*EntityMoney)(nil),               // 123: sluice.v1.EntityMoney
+	(*MoneyPoint)(nil),                // 124: sluice.v1.MoneyPoint
+	(*MoneyDay)(nil),                  // 125: sluice.v1.MoneyDay
+	(*MoneyTotals)(nil),               // 126: sluice.v1.MoneyTotals
+	(*GetPowerRequest)(nil),           // 127: sluice.v1.GetPowerRequest
+	(*Power)(nil),                     // 128: sluice.v1.Power
+	(*PowerZone)(nil),                 // 129: sluice.v1.PowerZone
+	(*PowerOrder)(nil),                // 130: sluice.v1.PowerOrder
+	(*PriceLine)(nil),                 // 131: sluice.v1.PriceLine
+	(*VerifyLedgerRequest)(nil),       // 132: sluice.v1.VerifyLedgerRequest
+	(*LedgerVerification)(nil),        // 133: sluice.v1.LedgerVerification
+	(*IssueTokenRequest)(nil),         // 134: sluice.v1.IssueTokenRequest
+	(*IssueTokenResponse)(nil),        // 135: sluice.v1.IssueTokenResponse
+	(*WatchRequest)(nil),              // 136: sluice.v1.WatchRequest
+	(*WatchResponse)(nil),             // 137: sluice.v1.WatchResponse
+	(*JobEvent)(nil),                  // 138: sluice.v1.JobEvent
+	(*DeviceEvent)(nil),               // 139: sluice.v1.DeviceEvent
+	(*DocumentEvent)(nil),             // 140: sluice.v1.DocumentEvent
+	nil,                               // 141: sluice.v1.MoneyPerHour.RevenueByKindEntry
+	nil,                               // 142: sluice.v1.ListJobsResponse.PhasesEntry
+	nil,                               // 143: sluice.v1.ListJobsResponse.TenantsEntry
+	nil,                               // 144: sluice.v1.ListJobsResponse.ActionableEntry
+	nil,                               // 145: sluice.v1.UpdateJobRequest.EnvEntry
+	nil,                               // 146: sluice.v1.Job.SweepPhasesEntry
+	(*Condition)(nil),                 // 147: sluice.v1.Condition
+	(*DrainGroup)(nil),                // 148: sluice.v1.DrainGroup
+	(*Hashrate)(nil),                  // 149: sluice.v1.Hashrate
+	(*EnergyQuota)(nil),               // 150: sluice.v1.EnergyQuota
+	(*Floor)(nil),                     // 151: sluice.v1.Floor
+	(*NodeMaintenance)(nil),           // 152: sluice.v1.NodeMaintenance
+	(*Isolation)(nil),                 // 153: sluice.v1.Isolation
+	(*Benchmark)(nil),                 // 154: sluice.v1.Benchmark
+	(*Card)(nil),                      // 155: sluice.v1.Card
+	(*DrainNodesRequest)(nil),         // 156: sluice.v1.DrainNodesRequest
+	(*ApplyServiceRequest)(nil),       // 157: sluice.v1.ApplyServiceRequest
+	(*ScaleServiceRequest)(nil),       // 158: sluice.v1.ScaleServiceRequest
+	(*DeleteServiceRequest)(nil),      // 159: sluice.v1.DeleteServiceRequest
+	(*StoredFiles)(nil),               // 160: sluice.v1.StoredFiles
+	(*SafeCopy)(nil),                  // 161: sluice.v1.SafeCopy
+	(*Usage)(nil),                     // 162: sluice.v1.Usage
+	(*NextStep)(nil),                  // 163: sluice.v1.NextStep
+	(*DayCost)(nil),                   // 164: sluice.v1.DayCost
+	(*StopPreview)(nil),               // 165: sluice.v1.StopPreview
+	(*CoinAmount)(nil),                // 166: sluice.v1.CoinAmount
+	(*TendDevicesRequest)(nil),        // 167: sluice.v1.TendDevicesRequest
+	(*SignalJobRequest)(nil),          // 168: sluice.v1.SignalJobRequest
+	(*ListJobFilesRequest)(nil),       // 169: sluice.v1.ListJobFilesRequest
+	(*DeleteJobFilesRequest)(nil),     // 170: sluice.v1.DeleteJobFilesRequest
+	(*GetDiskUsageRequest)(nil),       // 171: sluice.v1.GetDiskUsageRequest
+	(*SaveDataSetRequest)(nil),        // 172: sluice.v1.SaveDataSetRequest
+	(*Visit)(nil),                     // 173: sluice.v1.Visit
+	(*ReadJobFilesRequest)(nil),       // 174: sluice.v1.ReadJobFilesRequest
+	(*ListServicesRequest)(nil),       // 175: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),         // 176: sluice.v1.GetServiceRequest
+	(*ListEndpointsRequest)(nil),      // 177: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),     // 178: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),    // 179: sluice.v1.ComparePoliciesRequest
+	(*GetAnswerProgressRequest)(nil),  // 180: sluice.v1.GetAnswerProgressRequest
+	(*GetPlanAheadRequest)(nil),       // 181: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),           // 182: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),          // 183: sluice.v1.PriceRentRequest
+	(*GetTrendRequest)(nil),           // 184: sluice.v1.GetTrendRequest
+	(*PastRequest)(nil),               // 185: sluice.v1.PastRequest
+	(*GetBooksRequest)(nil),           // 186: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),         // 187: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),         // 188: sluice.v1.CloseMonthRequest
+	(*ReviewMonthRequest)(nil),        // 189: sluice.v1.ReviewMonthRequest
+	(*ImportPaymentsRequest)(nil),     // 190: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),       // 191: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),        // 192: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),         // 193: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),            // 194: sluice.v1.RepriceRequest
+	(*ListStatementsRequest)(nil),     // 195: sluice.v1.ListStatementsRequest
+	(*GiveCreditRequest)(nil),         // 196: sluice.v1.GiveCreditRequest
+	(*GetBridgeRequest)(nil),          // 197: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),     // 198: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),        // 199: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),         // 200: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),        // 201: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),          // 202: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),        // 203: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),       // 204: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),      // 205: sluice.v1.RotateSecretsRequest
+	(*ListReceiversRequest)(nil),      // 206: sluice.v1.ListReceiversRequest
+	(*SetReceiverRequest)(nil),        // 207: sluice.v1.SetReceiverRequest
+	(*DeleteReceiverRequest)(nil),     // 208: sluice.v1.DeleteReceiverRequest
+	(*TestReceiverRequest)(nil),       // 209: sluice.v1.TestReceiverRequest
+	(*FindTelegramChatsRequest)(nil),  // 210: sluice.v1.FindTelegramChatsRequest
+	(*RemoveTenantRequest)(nil),       // 211: sluice.v1.RemoveTenantRequest
+	(*ListIncidentsRequest)(nil),      // 212: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),       // 213: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),       // 214: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),          // 215: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),       // 216: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),        // 217: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),          // 218: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),           // 219: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),        // 220: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),         // 221: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),        // 222: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),           // 223: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),          // 224: sluice.v1.GetCallerRequest
+	(*ListLegacyRequest)(nil),         // 225: sluice.v1.ListLegacyRequest
+	(*TendDevicesResponse)(nil),       // 226: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),         // 227: sluice.v1.SignalJobResponse
+	(*FileList)(nil),                  // 228: sluice.v1.FileList
+	(*GetDiskUsageResponse)(nil),      // 229: sluice.v1.GetDiskUsageResponse
+	(*SaveDataSetResponse)(nil),       // 230: sluice.v1.SaveDataSetResponse
+	(*VisitReply)(nil),                // 231: sluice.v1.VisitReply
+	(*ReadJobFilesResponse)(nil),      // 232: sluice.v1.ReadJobFilesResponse
+	(*ApplyServiceResponse)(nil),      // 233: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),      // 234: sluice.v1.ListServicesResponse
+	(*Service)(nil),                   // 235: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),     // 236: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),               // 237: sluice.v1.Obligations
+	(*PolicyComparison)(nil),          // 238: sluice.v1.PolicyComparison
+	(*AnswerProgress)(nil),            // 239: sluice.v1.AnswerProgress
+	(*PlanAhead)(nil),                 // 240: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                  // 241: sluice.v1.JobPrice
+	(*RentPrices)(nil),                // 242: sluice.v1.RentPrices
+	(*Trend)(nil),                     // 243: sluice.v1.Trend
+	(*PlaceTrend)(nil),                // 244: sluice.v1.PlaceTrend
+	(*Dip)(nil),                       // 245: sluice.v1.Dip
+	(*PastIncidents)(nil),             // 246: sluice.v1.PastIncidents
+	(*Books)(nil),                     // 247: sluice.v1.Books
+	(*ListMonthsResponse)(nil),        // 248: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                     // 249: sluice.v1.Month
+	(*MonthReview)(nil),               // 250: sluice.v1.MonthReview
+	(*ImportPaymentsResponse)(nil),    // 251: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),      // 252: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),       // 253: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),             // 254: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),           // 255: sluice.v1.RepriceResponse
+	(*ListStatementsResponse)(nil),    // 256: sluice.v1.ListStatementsResponse
+	(*GiveCreditResponse)(nil),        // 257: sluice.v1.GiveCreditResponse
+	(*Bridge)(nil),                    // 258: sluice.v1.Bridge
+	(*TenantCosts)(nil),               // 259: sluice.v1.TenantCosts
+	(*BooksFile)(nil),                 // 260: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),        // 261: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),       // 262: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                    // 263: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),       // 264: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),     // 265: sluice.v1.RotateSecretsResponse
+	(*ListReceiversResponse)(nil),     // 266: sluice.v1.ListReceiversResponse
+	(*Receiver)(nil),                  // 267: sluice.v1.Receiver
+	(*TestReceiverResponse)(nil),      // 268: sluice.v1.TestReceiverResponse
+	(*FindTelegramChatsResponse)(nil), // 269: sluice.v1.FindTelegramChatsResponse
+	(*TenantRemoval)(nil),             // 270: sluice.v1.TenantRemoval
+	(*ListIncidentsResponse)(nil),     // 271: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                  // 272: sluice.v1.Incident
+	(*ListAuditResponse)(nil),         // 273: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),                 // 274: sluice.v1.AuditHead
+	(*AuditVerification)(nil),         // 275: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),         // 276: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                     // 277: sluice.v1.Proof
+	(*Quarters)(nil),                  // 278: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),        // 279: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),       // 280: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),          // 281: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                    // 282: sluice.v1.Caller
+	(*ListLegacyResponse)(nil),        // 283: sluice.v1.ListLegacyResponse
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
 	8,   // 1: sluice.v1.Status.servers:type_name -> sluice.v1.Server
-	9,   // 2: sluice.v1.Status.devices:type_name -> sluice.v1.DeviceCounts
-	10,  // 3: sluice.v1.Status.power_w:type_name -> sluice.v1.PowerNow
-	11,  // 4: sluice.v1.Status.money_per_hour:type_name -> sluice.v1.MoneyPerHour
-	12,  // 5: sluice.v1.Status.plan:type_name -> sluice.v1.PlanSummary
-	13,  // 6: sluice.v1.Status.jobs:type_name -> sluice.v1.JobCounts
-	14,  // 7: sluice.v1.Status.quotes:type_name -> sluice.v1.Quote
-	11,  // 8: sluice.v1.Status.all_mining:type_name -> sluice.v1.MoneyPerHour
-	11,  // 9: sluice.v1.Status.all_parked:type_name -> sluice.v1.MoneyPerHour
-	25,  // 10: sluice.v1.Status.targets:type_name -> sluice.v1.TargetStatus
-	145, // 11: sluice.v1.Status.config_condition:type_name -> sluice.v1.Condition
+	10,  // 2: sluice.v1.Status.devices:type_name -> sluice.v1.DeviceCounts
+	11,  // 3: sluice.v1.Status.power_w:type_name -> sluice.v1.PowerNow
+	12,  // 4: sluice.v1.Status.money_per_hour:type_name -> sluice.v1.MoneyPerHour
+	13,  // 5: sluice.v1.Status.plan:type_name -> sluice.v1.PlanSummary
+	14,  // 6: sluice.v1.Status.jobs:type_name -> sluice.v1.JobCounts
+	15,  // 7: sluice.v1.Status.quotes:type_name -> sluice.v1.Quote
+	12,  // 8: sluice.v1.Status.all_mining:type_name -> sluice.v1.MoneyPerHour
+	12,  // 9: sluice.v1.Status.all_parked:type_name -> sluice.v1.MoneyPerHour
+	26,  // 10: sluice.v1.Status.targets:type_name -> sluice.v1.TargetStatus
+	147, // 11: sluice.v1.Status.config_condition:type_name -> sluice.v1.Condition
 	7,   // 12: sluice.v1.Status.sites:type_name -> sluice.v1.SiteStatus
 	4,   // 13: sluice.v1.Status.budgets:type_name -> sluice.v1.Budget
-	17,  // 14: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
-	15,  // 15: sluice.v1.Status.hashprices:type_name -> sluice.v1.CoinHashprice
-	146, // 16: sluice.v1.Status.drains:type_name -> sluice.v1.DrainGroup
-	147, // 17: sluice.v1.Status.hashrates:type_name -> sluice.v1.Hashrate
-	5,   // 18: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
-	5,   // 19: sluice.v1.SiteStatus.demand_charges:type_name -> sluice.v1.HighestDraw
-	6,   // 20: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
-	148, // 21: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
-	149, // 22: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
-	139, // 23: sluice.v1.MoneyPerHour.revenue_by_kind:type_name -> sluice.v1.MoneyPerHour.RevenueByKindEntry
-	16,  // 24: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
-	20,  // 25: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
-	23,  // 26: sluice.v1.ListCoinsResponse.coins:type_name -> sluice.v1.ListedCoin
-	24,  // 27: sluice.v1.ListCoinsResponse.advice:type_name -> sluice.v1.CoinAdvice
-	25,  // 28: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
-	30,  // 29: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
-	30,  // 30: sluice.v1.TargetHistory.months:type_name -> sluice.v1.TargetDay
-	31,  // 31: sluice.v1.TargetDay.misses:type_name -> sluice.v1.TargetMiss
-	25,  // 32: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
-	34,  // 33: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
-	35,  // 34: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
-	38,  // 35: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
-	9,   // 36: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
-	40,  // 37: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
-	150, // 38: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
-	39,  // 39: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
-	151, // 40: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
-	43,  // 41: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
-	1,   // 42: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
-	11,  // 43: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
-	152, // 44: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
-	45,  // 45: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
-	46,  // 46: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
-	153, // 47: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
-	69,  // 48: sluice.v1.Gpu.cooling:type_name -> sluice.v1.GpuCooling
-	44,  // 49: sluice.v1.Gpu.pools:type_name -> sluice.v1.GpuPool
-	59,  // 50: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
-	59,  // 51: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
-	140, // 52: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
-	141, // 53: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
-	142, // 54: sluice.v1.ListJobsResponse.actionable:type_name -> sluice.v1.ListJobsResponse.ActionableEntry
-	57,  // 55: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
-	143, // 56: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
-	58,  // 57: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
-	0,   // 58: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
-	64,  // 59: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
-	66,  // 60: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
-	62,  // 61: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
-	63,  // 62: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
-	61,  // 63: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
-	65,  // 64: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
-	60,  // 65: sluice.v1.Job.trial:type_name -> sluice.v1.StartTrial
-	154, // 66: sluice.v1.Job.stored:type_name -> sluice.v1.StoredFiles
-	155, // 67: sluice.v1.Job.safe:type_name -> sluice.v1.SafeCopy
-	144, // 68: sluice.v1.Job.sweep_phases:type_name -> sluice.v1.Job.SweepPhasesEntry
-	0,   // 69: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
-	62,  // 70: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
-	63,  // 71: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
-	156, // 72: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
-	43,  // 73: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
-	12,  // 74: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
-	74,  // 75: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
-	75,  // 76: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
-	106, // 77: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
-	34,  // 78: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
-	14,  // 79: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
-	15,  // 80: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
-	157, // 81: sluice.v1.GpuExplanation.steps:type_name -> sluice.v1.NextStep
-	74,  // 82: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
-	0,   // 83: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
-	59,  // 84: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
-	12,  // 85: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
-	0,   // 86: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
-	34,  // 87: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
-	157, // 88: sluice.v1.JobExplanation.steps:type_name -> sluice.v1.NextStep
-	157, // 89: sluice.v1.JobExplanation.actions:type_name -> sluice.v1.NextStep
-	85,  // 90: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
-	84,  // 91: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
-	80,  // 92: sluice.v1.ListPoliciesResponse.contracts:type_name -> sluice.v1.ContractPeriod
-	81,  // 93: sluice.v1.ListPoliciesResponse.schema:type_name -> sluice.v1.PolicySchema
-	82,  // 94: sluice.v1.PolicySchema.kinds:type_name -> sluice.v1.KindSchema
-	83,  // 95: sluice.v1.KindSchema.keys:type_name -> sluice.v1.KeySchema
-	86,  // 96: sluice.v1.Policy.pool_use:type_name -> sluice.v1.PoolUse
-	89,  // 97: sluice.v1.CheckPoolResponse.logins:type_name -> sluice.v1.PoolLogin
-	97,  // 98: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
-	25,  // 99: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
-	35,  // 100: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
-	93,  // 101: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
-	97,  // 102: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
-	98,  // 103: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
-	93,  // 104: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
-	97,  // 105: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
-	102, // 106: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
-	11,  // 107: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
-	11,  // 108: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
-	25,  // 109: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
-	35,  // 110: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
-	158, // 111: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	158, // 112: sluice.v1.PolicyPlan.week:type_name -> sluice.v1.DayCost
-	158, // 113: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
-	158, // 114: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	101, // 115: sluice.v1.PolicyPlan.lines:type_name -> sluice.v1.PreviewLine
-	99,  // 116: sluice.v1.PolicyPlan.effects:type_name -> sluice.v1.PlannedEffect
-	100, // 117: sluice.v1.PlannedEffect.before:type_name -> sluice.v1.PlannedOrder
-	100, // 118: sluice.v1.PlannedEffect.after:type_name -> sluice.v1.PlannedOrder
-	105, // 119: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	107, // 120: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	106, // 121: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 122: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	111, // 123: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	110, // 124: sluice.v1.Fleet.places:type_name -> sluice.v1.PlaceMoney
-	107, // 125: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	114, // 126: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	115, // 127: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	116, // 128: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	117, // 129: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	106, // 130: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	122, // 131: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	124, // 132: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	121, // 133: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	123, // 134: sluice.v1.Money.days:type_name -> sluice.v1.MoneyDay
-	120, // 135: sluice.v1.Money.later_corrections:type_name -> sluice.v1.LaterCorrection
-	159, // 136: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	127, // 137: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	128, // 138: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	107, // 139: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	129, // 140: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	159, // 141: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	136, // 142: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	137, // 143: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	138, // 144: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 145: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	36,  // 146: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	41,  // 147: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	70,  // 148: sluice.v1.Operator.GpuLogs:input_type -> sluice.v1.GpuLogsRequest
-	160, // 149: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	47,  // 150: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	49,  // 151: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	51,  // 152: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	52,  // 153: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	53,  // 154: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	54,  // 155: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	55,  // 156: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	56,  // 157: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	67,  // 158: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	161, // 159: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	162, // 160: sluice.v1.Operator.ListJobFiles:input_type -> sluice.v1.ListJobFilesRequest
-	163, // 161: sluice.v1.Operator.DeleteJobFiles:input_type -> sluice.v1.DeleteJobFilesRequest
-	164, // 162: sluice.v1.Operator.GetDiskUsage:input_type -> sluice.v1.GetDiskUsageRequest
-	165, // 163: sluice.v1.Operator.SaveDataSet:input_type -> sluice.v1.SaveDataSetRequest
-	166, // 164: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	167, // 165: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
-	166, // 166: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
-	168, // 167: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	169, // 168: sluice.v1.Operator.ScaleService:input_type -> sluice.v1.ScaleServiceRequest
-	170, // 169: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	171, // 170: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	172, // 171: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	173, // 172: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	72,  // 173: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	76,  // 174: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	32,  // 175: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	26,  // 176: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	28,  // 177: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	78,  // 178: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	90,  // 179: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	174, // 180: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	175, // 181: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	176, // 182: sluice.v1.Operator.GetAnswerProgress:input_type -> sluice.v1.GetAnswerProgressRequest
-	177, // 183: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	178, // 184: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	179, // 185: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	91,  // 186: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	94,  // 187: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	96,  // 188: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	103, // 189: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	108, // 190: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	112, // 191: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	180, // 192: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
-	181, // 193: sluice.v1.Operator.GetPlaceTrend:input_type -> sluice.v1.PastRequest
-	181, // 194: sluice.v1.Operator.ExplainDip:input_type -> sluice.v1.PastRequest
-	181, // 195: sluice.v1.Operator.ListPastIncidents:input_type -> sluice.v1.PastRequest
-	118, // 196: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	182, // 197: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	183, // 198: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	184, // 199: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	185, // 200: sluice.v1.Operator.ReviewMonth:input_type -> sluice.v1.ReviewMonthRequest
-	186, // 201: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	187, // 202: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	188, // 203: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	189, // 204: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	190, // 205: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	191, // 206: sluice.v1.Operator.ListStatements:input_type -> sluice.v1.ListStatementsRequest
-	192, // 207: sluice.v1.Operator.GiveCredit:input_type -> sluice.v1.GiveCreditRequest
-	193, // 208: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	194, // 209: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	195, // 210: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	125, // 211: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	130, // 212: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	87,  // 213: sluice.v1.Operator.CheckPool:input_type -> sluice.v1.CheckPoolRequest
-	18,  // 214: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	21,  // 215: sluice.v1.Operator.ListCoins:input_type -> sluice.v1.ListCoinsRequest
-	132, // 216: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	196, // 217: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	197, // 218: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	198, // 219: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	199, // 220: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	200, // 221: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	201, // 222: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	202, // 223: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	203, // 224: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	204, // 225: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	205, // 226: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	206, // 227: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	207, // 228: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	208, // 229: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	209, // 230: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	210, // 231: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	211, // 232: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	212, // 233: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	213, // 234: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	214, // 235: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	215, // 236: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	216, // 237: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	134, // 238: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 239: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	37,  // 240: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	42,  // 241: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	71,  // 242: sluice.v1.Operator.GpuLogs:output_type -> sluice.v1.GpuLogsResponse
-	217, // 243: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	48,  // 244: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	50,  // 245: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	59,  // 246: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	59,  // 247: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	59,  // 248: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	59,  // 249: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	59,  // 250: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	59,  // 251: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	68,  // 252: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	218, // 253: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	219, // 254: sluice.v1.Operator.ListJobFiles:output_type -> sluice.v1.FileList
-	219, // 255: sluice.v1.Operator.DeleteJobFiles:output_type -> sluice.v1.FileList
-	220, // 256: sluice.v1.Operator.GetDiskUsage:output_type -> sluice.v1.GetDiskUsageResponse
-	221, // 257: sluice.v1.Operator.SaveDataSet:output_type -> sluice.v1.SaveDataSetResponse
-	222, // 258: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	223, // 259: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
-	222, // 260: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
-	224, // 261: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	224, // 262: sluice.v1.Operator.ScaleService:output_type -> sluice.v1.ApplyServiceResponse
-	225, // 263: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	226, // 264: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	226, // 265: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	227, // 266: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	73,  // 267: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	77,  // 268: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	33,  // 269: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	27,  // 270: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	29,  // 271: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	79,  // 272: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	98,  // 273: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	228, // 274: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	229, // 275: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	230, // 276: sluice.v1.Operator.GetAnswerProgress:output_type -> sluice.v1.AnswerProgress
-	231, // 277: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	232, // 278: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	233, // 279: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	92,  // 280: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	95,  // 281: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	92,  // 282: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	104, // 283: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	109, // 284: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	113, // 285: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	234, // 286: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
-	235, // 287: sluice.v1.Operator.GetPlaceTrend:output_type -> sluice.v1.PlaceTrend
-	236, // 288: sluice.v1.Operator.ExplainDip:output_type -> sluice.v1.Dip
-	237, // 289: sluice.v1.Operator.ListPastIncidents:output_type -> sluice.v1.PastIncidents
-	119, // 290: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	238, // 291: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	239, // 292: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	240, // 293: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	241, // 294: sluice.v1.Operator.ReviewMonth:output_type -> sluice.v1.MonthReview
-	242, // 295: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	243, // 296: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	244, // 297: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	245, // 298: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	246, // 299: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	247, // 300: sluice.v1.Operator.ListStatements:output_type -> sluice.v1.ListStatementsResponse
-	248, // 301: sluice.v1.Operator.GiveCredit:output_type -> sluice.v1.GiveCreditResponse
-	249, // 302: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	250, // 303: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	251, // 304: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	126, // 305: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	131, // 306: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	88,  // 307: sluice.v1.Operator.CheckPool:output_type -> sluice.v1.CheckPoolResponse
-	19,  // 308: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	22,  // 309: sluice.v1.Operator.ListCoins:output_type -> sluice.v1.ListCoinsResponse
-	133, // 310: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	252, // 311: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	253, // 312: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	254, // 313: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	255, // 314: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	254, // 315: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	256, // 316: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	257, // 317: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	258, // 318: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	259, // 319: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	259, // 320: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	260, // 321: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	261, // 322: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	262, // 323: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	263, // 324: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	264, // 325: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	265, // 326: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	266, // 327: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	267, // 328: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	268, // 329: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	269, // 330: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	270, // 331: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	135, // 332: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	239, // [239:333] is the sub-list for method output_type
-	145, // [145:239] is the sub-list for method input_type
-	145, // [145:145] is the sub-list for extension type_name
-	145, // [145:145] is the sub-list for extension extendee
-	0,   // [0:145] is the sub-list for field type_name
+	9,   // 14: sluice.v1.Status.in_use:type_name -> sluice.v1.InUse
+	18,  // 15: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
+	16,  // 16: sluice.v1.Status.hashprices:type_name -> sluice.v1.CoinHashprice
+	148, // 17: sluice.v1.Status.drains:type_name -> sluice.v1.DrainGroup
+	149, // 18: sluice.v1.Status.hashrates:type_name -> sluice.v1.Hashrate
+	5,   // 19: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
+	5,   // 20: sluice.v1.SiteStatus.demand_charges:type_name -> sluice.v1.HighestDraw
+	6,   // 21: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
+	150, // 22: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
+	151, // 23: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
+	141, // 24: sluice.v1.MoneyPerHour.revenue_by_kind:type_name -> sluice.v1.MoneyPerHour.RevenueByKindEntry
+	17,  // 25: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
+	21,  // 26: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
+	24,  // 27: sluice.v1.ListCoinsResponse.coins:type_name -> sluice.v1.ListedCoin
+	25,  // 28: sluice.v1.ListCoinsResponse.advice:type_name -> sluice.v1.CoinAdvice
+	26,  // 29: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
+	31,  // 30: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
+	31,  // 31: sluice.v1.TargetHistory.months:type_name -> sluice.v1.TargetDay
+	32,  // 32: sluice.v1.TargetDay.misses:type_name -> sluice.v1.TargetMiss
+	26,  // 33: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
+	35,  // 34: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
+	36,  // 35: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
+	39,  // 36: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
+	10,  // 37: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
+	41,  // 38: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
+	152, // 39: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
+	40,  // 40: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
+	153, // 41: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
+	44,  // 42: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
+	1,   // 43: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
+	12,  // 44: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
+	154, // 45: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
+	46,  // 46: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
+	47,  // 47: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
+	155, // 48: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
+	71,  // 49: sluice.v1.Gpu.cooling:type_name -> sluice.v1.GpuCooling
+	45,  // 50: sluice.v1.Gpu.pools:type_name -> sluice.v1.GpuPool
+	61,  // 51: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
+	61,  // 52: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
+	142, // 53: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
+	143, // 54: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
+	144, // 55: sluice.v1.ListJobsResponse.actionable:type_name -> sluice.v1.ListJobsResponse.ActionableEntry
+	156, // 56: sluice.v1.PreviewStopsRequest.drain:type_name -> sluice.v1.DrainNodesRequest
+	58,  // 57: sluice.v1.PreviewStopsRequest.update_job:type_name -> sluice.v1.UpdateJobRequest
+	157, // 58: sluice.v1.PreviewStopsRequest.apply_service:type_name -> sluice.v1.ApplyServiceRequest
+	158, // 59: sluice.v1.PreviewStopsRequest.scale_service:type_name -> sluice.v1.ScaleServiceRequest
+	159, // 60: sluice.v1.PreviewStopsRequest.delete_service:type_name -> sluice.v1.DeleteServiceRequest
+	92,  // 61: sluice.v1.PreviewStopsRequest.policy:type_name -> sluice.v1.PlanPolicyRequest
+	59,  // 62: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
+	145, // 63: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
+	60,  // 64: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
+	0,   // 65: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
+	66,  // 66: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
+	68,  // 67: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
+	64,  // 68: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
+	65,  // 69: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
+	63,  // 70: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
+	67,  // 71: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
+	62,  // 72: sluice.v1.Job.trial:type_name -> sluice.v1.StartTrial
+	160, // 73: sluice.v1.Job.stored:type_name -> sluice.v1.StoredFiles
+	161, // 74: sluice.v1.Job.safe:type_name -> sluice.v1.SafeCopy
+	146, // 75: sluice.v1.Job.sweep_phases:type_name -> sluice.v1.Job.SweepPhasesEntry
+	0,   // 76: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
+	64,  // 77: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
+	65,  // 78: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
+	162, // 79: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
+	44,  // 80: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
+	13,  // 81: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
+	76,  // 82: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
+	77,  // 83: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
+	108, // 84: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
+	35,  // 85: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
+	15,  // 86: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
+	16,  // 87: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
+	163, // 88: sluice.v1.GpuExplanation.steps:type_name -> sluice.v1.NextStep
+	76,  // 89: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
+	0,   // 90: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
+	61,  // 91: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
+	13,  // 92: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
+	0,   // 93: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
+	35,  // 94: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
+	163, // 95: sluice.v1.JobExplanation.steps:type_name -> sluice.v1.NextStep
+	163, // 96: sluice.v1.JobExplanation.actions:type_name -> sluice.v1.NextStep
+	87,  // 97: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
+	86,  // 98: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
+	82,  // 99: sluice.v1.ListPoliciesResponse.contracts:type_name -> sluice.v1.ContractPeriod
+	83,  // 100: sluice.v1.ListPoliciesResponse.schema:type_name -> sluice.v1.PolicySchema
+	84,  // 101: sluice.v1.PolicySchema.kinds:type_name -> sluice.v1.KindSchema
+	85,  // 102: sluice.v1.KindSchema.keys:type_name -> sluice.v1.KeySchema
+	88,  // 103: sluice.v1.Policy.pool_use:type_name -> sluice.v1.PoolUse
+	91,  // 104: sluice.v1.CheckPoolResponse.logins:type_name -> sluice.v1.PoolLogin
+	99,  // 105: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
+	26,  // 106: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
+	36,  // 107: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
+	95,  // 108: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
+	99,  // 109: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
+	100, // 110: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
+	95,  // 111: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
+	99,  // 112: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
+	104, // 113: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
+	12,  // 114: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
+	12,  // 115: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
+	26,  // 116: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
+	36,  // 117: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
+	164, // 118: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
+	164, // 119: sluice.v1.PolicyPlan.week:type_name -> sluice.v1.DayCost
+	164, // 120: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
+	164, // 121: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	103, // 122: sluice.v1.PolicyPlan.lines:type_name -> sluice.v1.PreviewLine
+	101, // 123: sluice.v1.PolicyPlan.effects:type_name -> sluice.v1.PlannedEffect
+	165, // 124: sluice.v1.PolicyPlan.stops:type_name -> sluice.v1.StopPreview
+	102, // 125: sluice.v1.PlannedEffect.before:type_name -> sluice.v1.PlannedOrder
+	102, // 126: sluice.v1.PlannedEffect.after:type_name -> sluice.v1.PlannedOrder
+	107, // 127: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	109, // 128: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	108, // 129: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 130: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	113, // 131: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	112, // 132: sluice.v1.Fleet.places:type_name -> sluice.v1.PlaceMoney
+	109, // 133: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	116, // 134: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	117, // 135: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	118, // 136: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	119, // 137: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	108, // 138: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	124, // 139: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	126, // 140: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	123, // 141: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	125, // 142: sluice.v1.Money.days:type_name -> sluice.v1.MoneyDay
+	122, // 143: sluice.v1.Money.later_corrections:type_name -> sluice.v1.LaterCorrection
+	166, // 144: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	129, // 145: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	130, // 146: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	109, // 147: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	131, // 148: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	166, // 149: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	138, // 150: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	139, // 151: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	140, // 152: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 153: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	37,  // 154: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	42,  // 155: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	72,  // 156: sluice.v1.Operator.GpuLogs:input_type -> sluice.v1.GpuLogsRequest
+	167, // 157: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	48,  // 158: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	50,  // 159: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	52,  // 160: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	53,  // 161: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	54,  // 162: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	55,  // 163: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	56,  // 164: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	57,  // 165: sluice.v1.Operator.PreviewStops:input_type -> sluice.v1.PreviewStopsRequest
+	58,  // 166: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	69,  // 167: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	168, // 168: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	169, // 169: sluice.v1.Operator.ListJobFiles:input_type -> sluice.v1.ListJobFilesRequest
+	170, // 170: sluice.v1.Operator.DeleteJobFiles:input_type -> sluice.v1.DeleteJobFilesRequest
+	171, // 171: sluice.v1.Operator.GetDiskUsage:input_type -> sluice.v1.GetDiskUsageRequest
+	172, // 172: sluice.v1.Operator.SaveDataSet:input_type -> sluice.v1.SaveDataSetRequest
+	173, // 173: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	174, // 174: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
+	173, // 175: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
+	157, // 176: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	158, // 177: sluice.v1.Operator.ScaleService:input_type -> sluice.v1.ScaleServiceRequest
+	175, // 178: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	176, // 179: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	159, // 180: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	177, // 181: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	74,  // 182: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	78,  // 183: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	33,  // 184: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	27,  // 185: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	29,  // 186: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	80,  // 187: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	92,  // 188: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	178, // 189: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	179, // 190: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	180, // 191: sluice.v1.Operator.GetAnswerProgress:input_type -> sluice.v1.GetAnswerProgressRequest
+	181, // 192: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	182, // 193: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	183, // 194: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	93,  // 195: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	96,  // 196: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	98,  // 197: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	105, // 198: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	110, // 199: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	114, // 200: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	184, // 201: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
+	185, // 202: sluice.v1.Operator.GetPlaceTrend:input_type -> sluice.v1.PastRequest
+	185, // 203: sluice.v1.Operator.ExplainDip:input_type -> sluice.v1.PastRequest
+	185, // 204: sluice.v1.Operator.ListPastIncidents:input_type -> sluice.v1.PastRequest
+	120, // 205: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	186, // 206: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	187, // 207: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	188, // 208: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	189, // 209: sluice.v1.Operator.ReviewMonth:input_type -> sluice.v1.ReviewMonthRequest
+	190, // 210: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	191, // 211: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	192, // 212: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	193, // 213: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	194, // 214: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	195, // 215: sluice.v1.Operator.ListStatements:input_type -> sluice.v1.ListStatementsRequest
+	196, // 216: sluice.v1.Operator.GiveCredit:input_type -> sluice.v1.GiveCreditRequest
+	197, // 217: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	198, // 218: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	199, // 219: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	127, // 220: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	132, // 221: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	89,  // 222: sluice.v1.Operator.CheckPool:input_type -> sluice.v1.CheckPoolRequest
+	19,  // 223: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	22,  // 224: sluice.v1.Operator.ListCoins:input_type -> sluice.v1.ListCoinsRequest
+	134, // 225: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	200, // 226: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	201, // 227: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	202, // 228: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	203, // 229: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	204, // 230: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	205, // 231: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	206, // 232: sluice.v1.Operator.ListReceivers:input_type -> sluice.v1.ListReceiversRequest
+	207, // 233: sluice.v1.Operator.SetReceiver:input_type -> sluice.v1.SetReceiverRequest
+	208, // 234: sluice.v1.Operator.DeleteReceiver:input_type -> sluice.v1.DeleteReceiverRequest
+	209, // 235: sluice.v1.Operator.TestReceiver:input_type -> sluice.v1.TestReceiverRequest
+	210, // 236: sluice.v1.Operator.FindTelegramChats:input_type -> sluice.v1.FindTelegramChatsRequest
+	211, // 237: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	212, // 238: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	213, // 239: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	214, // 240: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	215, // 241: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	216, // 242: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	217, // 243: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	218, // 244: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	219, // 245: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	220, // 246: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	221, // 247: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	222, // 248: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	223, // 249: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	224, // 250: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	225, // 251: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	136, // 252: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 253: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	38,  // 254: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	43,  // 255: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	73,  // 256: sluice.v1.Operator.GpuLogs:output_type -> sluice.v1.GpuLogsResponse
+	226, // 257: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	49,  // 258: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	51,  // 259: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	61,  // 260: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	61,  // 261: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	61,  // 262: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	61,  // 263: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	61,  // 264: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	165, // 265: sluice.v1.Operator.PreviewStops:output_type -> sluice.v1.StopPreview
+	61,  // 266: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	70,  // 267: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	227, // 268: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	228, // 269: sluice.v1.Operator.ListJobFiles:output_type -> sluice.v1.FileList
+	228, // 270: sluice.v1.Operator.DeleteJobFiles:output_type -> sluice.v1.FileList
+	229, // 271: sluice.v1.Operator.GetDiskUsage:output_type -> sluice.v1.GetDiskUsageResponse
+	230, // 272: sluice.v1.Operator.SaveDataSet:output_type -> sluice.v1.SaveDataSetResponse
+	231, // 273: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	232, // 274: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
+	231, // 275: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
+	233, // 276: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	233, // 277: sluice.v1.Operator.ScaleService:output_type -> sluice.v1.ApplyServiceResponse
+	234, // 278: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	235, // 279: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	235, // 280: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	236, // 281: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	75,  // 282: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	79,  // 283: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	34,  // 284: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	28,  // 285: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	30,  // 286: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	81,  // 287: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	100, // 288: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	237, // 289: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	238, // 290: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	239, // 291: sluice.v1.Operator.GetAnswerProgress:output_type -> sluice.v1.AnswerProgress
+	240, // 292: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	241, // 293: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	242, // 294: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	94,  // 295: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	97,  // 296: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	94,  // 297: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	106, // 298: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	111, // 299: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	115, // 300: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	243, // 301: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
+	244, // 302: sluice.v1.Operator.GetPlaceTrend:output_type -> sluice.v1.PlaceTrend
+	245, // 303: sluice.v1.Operator.ExplainDip:output_type -> sluice.v1.Dip
+	246, // 304: sluice.v1.Operator.ListPastIncidents:output_type -> sluice.v1.PastIncidents
+	121, // 305: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	247, // 306: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	248, // 307: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	249, // 308: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	250, // 309: sluice.v1.Operator.ReviewMonth:output_type -> sluice.v1.MonthReview
+	251, // 310: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	252, // 311: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	253, // 312: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	254, // 313: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	255, // 314: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	256, // 315: sluice.v1.Operator.ListStatements:output_type -> sluice.v1.ListStatementsResponse
+	257, // 316: sluice.v1.Operator.GiveCredit:output_type -> sluice.v1.GiveCreditResponse
+	258, // 317: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	259, // 318: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	260, // 319: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	128, // 320: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	133, // 321: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	90,  // 322: sluice.v1.Operator.CheckPool:output_type -> sluice.v1.CheckPoolResponse
+	20,  // 323: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	23,  // 324: sluice.v1.Operator.ListCoins:output_type -> sluice.v1.ListCoinsResponse
+	135, // 325: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	261, // 326: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	262, // 327: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	263, // 328: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	264, // 329: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	263, // 330: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	265, // 331: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	266, // 332: sluice.v1.Operator.ListReceivers:output_type -> sluice.v1.ListReceiversResponse
+	267, // 333: sluice.v1.Operator.SetReceiver:output_type -> sluice.v1.Receiver
+	267, // 334: sluice.v1.Operator.DeleteReceiver:output_type -> sluice.v1.Receiver
+	268, // 335: sluice.v1.Operator.TestReceiver:output_type -> sluice.v1.TestReceiverResponse
+	269, // 336: sluice.v1.Operator.FindTelegramChats:output_type -> sluice.v1.FindTelegramChatsResponse
+	270, // 337: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	271, // 338: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	272, // 339: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	272, // 340: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	273, // 341: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	274, // 342: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	275, // 343: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	276, // 344: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	277, // 345: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	278, // 346: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	279, // 347: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	280, // 348: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	281, // 349: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	282, // 350: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	283, // 351: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	137, // 352: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	253, // [253:353] is the sub-list for method output_type
+	153, // [153:253] is the sub-list for method input_type
+	153, // [153:153] is the sub-list for extension type_name
+	153, // [153:153] is the sub-list for extension extendee
+	0,   // [0:153] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }
@@ -15352,28 +15792,30 @@ func file_sluice_v1_operator_proto_init() {
 	file_sluice_v1_obligation_proto_init()
 	file_sluice_v1_options_proto_init()
 	file_sluice_v1_proof_proto_init()
+	file_sluice_v1_receiver_proto_init()
 	file_sluice_v1_secret_proto_init()
 	file_sluice_v1_service_proto_init()
 	file_sluice_v1_statement_proto_init()
 	file_sluice_v1_step_proto_init()
+	file_sluice_v1_stop_proto_init()
 	file_sluice_v1_storage_proto_init()
 	file_sluice_v1_tenant_proto_init()
 	file_sluice_v1_token_proto_init()
 	file_sluice_v1_trend_proto_init()
 	file_sluice_v1_usage_proto_init()
 	file_sluice_v1_operator_proto_msgTypes[3].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[25].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[56].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[66].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[123].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[124].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[26].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[58].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[68].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[125].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[126].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_operator_proto_rawDesc), len(file_sluice_v1_operator_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   145,
+			NumMessages:   147,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -31,6 +31,7 @@ const (
 	Operator_HoldJob_FullMethodName           = "/sluice.v1.Operator/HoldJob"
 	Operator_ReleaseJob_FullMethodName        = "/sluice.v1.Operator/ReleaseJob"
 	Operator_RequeueJob_FullMethodName        = "/sluice.v1.Operator/RequeueJob"
+	Operator_PreviewStops_FullMethodName      = "/sluice.v1.Operator/PreviewStops"
 	Operator_UpdateJob_FullMethodName         = "/sluice.v1.Operator/UpdateJob"
 	Operator_JobLogs_FullMethodName           = "/sluice.v1.Operator/JobLogs"
 	Operator_SignalJob_FullMethodName         = "/sluice.v1.Operator/SignalJob"
@@ -97,6 +98,11 @@ const (
 	Operator_ListSecrets_FullMethodName       = "/sluice.v1.Operator/ListSecrets"
 	Operator_DeleteSecret_FullMethodName      = "/sluice.v1.Operator/DeleteSecret"
 	Operator_RotateSecrets_FullMethodName     = "/sluice.v1.Operator/RotateSecrets"
+	Operator_ListReceivers_FullMethodName     = "/sluice.v1.Operator/ListReceivers"
+	Operator_SetReceiver_FullMethodName       = "/sluice.v1.Operator/SetReceiver"
+	Operator_DeleteReceiver_FullMethodName    = "/sluice.v1.Operator/DeleteReceiver"
+	Operator_TestReceiver_FullMethodName      = "/sluice.v1.Operator/TestReceiver"
+	Operator_FindTelegramChats_FullMethodName = "/sluice.v1.Operator/FindTelegramChats"
 	Operator_RemoveTenant_FullMethodName      = "/sluice.v1.Operator/RemoveTenant"
 	Operator_ListIncidents_FullMethodName     = "/sluice.v1.Operator/ListIncidents"
 	Operator_TakeIncident_FullMethodName      = "/sluice.v1.Operator/TakeIncident"
@@ -142,6 +148,8 @@ type OperatorClient interface {
 	ReleaseJob(ctx context.Context, in *ReleaseJobRequest, opts ...grpc.CallOption) (*Job, error)
 	// RequeueJob has a running job save and end, and queues it again. A job that has ended goes on from its checkpoint.
 	RequeueJob(ctx context.Context, in *RequeueJobRequest, opts ...grpc.CallOption) (*Job, error)
+	// PreviewStops describes the running jobs that an action would stop, with their unsaved work. It changes nothing.
+	PreviewStops(ctx context.Context, in *PreviewStopsRequest, opts ...grpc.CallOption) (*StopPreview, error)
 	// UpdateJob changes what was asked for: all of a job that waits, of one that runs what
 	// does not hold it to its devices.
 	UpdateJob(ctx context.Context, in *UpdateJobRequest, opts ...grpc.CallOption) (*Job, error)
@@ -262,6 +270,16 @@ type OperatorClient interface {
 	DeleteSecret(ctx context.Context, in *DeleteSecretRequest, opts ...grpc.CallOption) (*Secret, error)
 	// RotateSecrets gives every secret a new key; values stay.
 	RotateSecrets(ctx context.Context, in *RotateSecretsRequest, opts ...grpc.CallOption) (*RotateSecretsResponse, error)
+	// ListReceivers lists who gets alerts, with each one's last delivery or present error. No answer has a secret.
+	ListReceivers(ctx context.Context, in *ListReceiversRequest, opts ...grpc.CallOption) (*ListReceiversResponse, error)
+	// SetReceiver adds or replaces a receiver of alerts.
+	SetReceiver(ctx context.Context, in *SetReceiverRequest, opts ...grpc.CallOption) (*Receiver, error)
+	// DeleteReceiver removes a receiver of alerts.
+	DeleteReceiver(ctx context.Context, in *DeleteReceiverRequest, opts ...grpc.CallOption) (*Receiver, error)
+	// TestReceiver has the leader send a test message to a receiver, which need not be stored.
+	TestReceiver(ctx context.Context, in *TestReceiverRequest, opts ...grpc.CallOption) (*TestReceiverResponse, error)
+	// FindTelegramChats lists the chats that have written to a Telegram bot in the last day.
+	FindTelegramChats(ctx context.Context, in *FindTelegramChatsRequest, opts ...grpc.CallOption) (*FindTelegramChatsResponse, error)
 	// RemoveTenant removes a tenant with all that it has, and keeps its books. It may be repeated.
 	RemoveTenant(ctx context.Context, in *RemoveTenantRequest, opts ...grpc.CallOption) (*TenantRemoval, error)
 	// ListIncidents tells what is broken, what that costs and who sees to it.
@@ -424,6 +442,16 @@ func (c *operatorClient) RequeueJob(ctx context.Context, in *RequeueJobRequest, 
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(Job)
 	err := c.cc.Invoke(ctx, Operator_RequeueJob_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) PreviewStops(ctx context.Context, in *PreviewStopsRequest, opts ...grpc.CallOption) (*StopPreview, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(StopPreview)
+	err := c.cc.Invoke(ctx, Operator_PreviewStops_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1123,6 +1151,56 @@ func (c *operatorClient) RotateSecrets(ctx context.Context, in *RotateSecretsReq
 	return out, nil
 }
 
+func (c *operatorClient) ListReceivers(ctx context.Context, in *ListReceiversRequest, opts ...grpc.CallOption) (*ListReceiversResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListReceiversResponse)
+	err := c.cc.Invoke(ctx, Operator_ListReceivers_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) SetReceiver(ctx context.Context, in *SetReceiverRequest, opts ...grpc.CallOption) (*Receiver, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Receiver)
+	err := c.cc.Invoke(ctx, Operator_SetReceiver_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) DeleteReceiver(ctx context.Context, in *DeleteReceiverRequest, opts ...grpc.CallOption) (*Receiver, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Receiver)
+	err := c.cc.Invoke(ctx, Operator_DeleteReceiver_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) TestReceiver(ctx context.Context, in *TestReceiverRequest, opts ...grpc.CallOption) (*TestReceiverResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(TestReceiverResponse)
+	err := c.cc.Invoke(ctx, Operator_TestReceiver_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) FindTelegramChats(ctx context.Context, in *FindTelegramChatsRequest, opts ...grpc.CallOption) (*FindTelegramChatsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(FindTelegramChatsResponse)
+	err := c.cc.Invoke(ctx, Operator_FindTelegramChats_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *operatorClient) RemoveTenant(ctx context.Context, in *RemoveTenantRequest, opts ...grpc.CallOption) (*TenantRemoval, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(TenantRemoval)
@@ -1319,6 +1397,8 @@ type OperatorServer interface {
 	ReleaseJob(context.Context, *ReleaseJobRequest) (*Job, error)
 	// RequeueJob has a running job save and end, and queues it again. A job that has ended goes on from its checkpoint.
 	RequeueJob(context.Context, *RequeueJobRequest) (*Job, error)
+	// PreviewStops describes the running jobs that an action would stop, with their unsaved work. It changes nothing.
+	PreviewStops(context.Context, *PreviewStopsRequest) (*StopPreview, error)
 	// UpdateJob changes what was asked for: all of a job that waits, of one that runs what
 	// does not hold it to its devices.
 	UpdateJob(context.Context, *UpdateJobRequest) (*Job, error)
@@ -1439,6 +1519,16 @@ type OperatorServer interface {
 	DeleteSecret(context.Context, *DeleteSecretRequest) (*Secret, error)
 	// RotateSecrets gives every secret a new key; values stay.
 	RotateSecrets(context.Context, *RotateSecretsRequest) (*RotateSecretsResponse, error)
+	// ListReceivers lists who gets alerts, with each one's last delivery or present error. No answer has a secret.
+	ListReceivers(context.Context, *ListReceiversRequest) (*ListReceiversResponse, error)
+	// SetReceiver adds or replaces a receiver of alerts.
+	SetReceiver(context.Context, *SetReceiverRequest) (*Receiver, error)
+	// DeleteReceiver removes a receiver of alerts.
+	DeleteReceiver(context.Context, *DeleteReceiverRequest) (*Receiver, error)
+	// TestReceiver has the leader send a test message to a receiver, which need not be stored.
+	TestReceiver(context.Context, *TestReceiverRequest) (*TestReceiverResponse, error)
+	// FindTelegramChats lists the chats that have written to a Telegram bot in the last day.
+	FindTelegramChats(context.Context, *FindTelegramChatsRequest) (*FindTelegramChatsResponse, error)
 	// RemoveTenant removes a tenant with all that it has, and keeps its books. It may be repeated.
 	RemoveTenant(context.Context, *RemoveTenantRequest) (*TenantRemoval, error)
 	// ListIncidents tells what is broken, what that costs and who sees to it.
@@ -1513,6 +1603,9 @@ func (UnimplementedOperatorServer) ReleaseJob(context.Context, *ReleaseJobReques
 }
 func (UnimplementedOperatorServer) RequeueJob(context.Context, *RequeueJobRequest) (*Job, error) {
 	return nil, status.Error(codes.Unimplemented, "method RequeueJob not implemented")
+}
+func (UnimplementedOperatorServer) PreviewStops(context.Context, *PreviewStopsRequest) (*StopPreview, error) {
+	return nil, status.Error(codes.Unimplemented, "method PreviewStops not implemented")
 }
 func (UnimplementedOperatorServer) UpdateJob(context.Context, *UpdateJobRequest) (*Job, error) {
 	return nil, status.Error(codes.Unimplemented, "method UpdateJob not implemented")
@@ -1711,6 +1804,21 @@ func (UnimplementedOperatorServer) DeleteSecret(context.Context, *DeleteSecretRe
 }
 func (UnimplementedOperatorServer) RotateSecrets(context.Context, *RotateSecretsRequest) (*RotateSecretsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RotateSecrets not implemented")
+}
+func (UnimplementedOperatorServer) ListReceivers(context.Context, *ListReceiversRequest) (*ListReceiversResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListReceivers not implemented")
+}
+func (UnimplementedOperatorServer) SetReceiver(context.Context, *SetReceiverRequest) (*Receiver, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetReceiver not implemented")
+}
+func (UnimplementedOperatorServer) DeleteReceiver(context.Context, *DeleteReceiverRequest) (*Receiver, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteReceiver not implemented")
+}
+func (UnimplementedOperatorServer) TestReceiver(context.Context, *TestReceiverRequest) (*TestReceiverResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method TestReceiver not implemented")
+}
+func (UnimplementedOperatorServer) FindTelegramChats(context.Context, *FindTelegramChatsRequest) (*FindTelegramChatsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method FindTelegramChats not implemented")
 }
 func (UnimplementedOperatorServer) RemoveTenant(context.Context, *RemoveTenantRequest) (*TenantRemoval, error) {
 	return nil, status.Error(codes.Unimplemented, "method RemoveTenant not implemented")
@@ -1986,6 +2094,24 @@ func _Operator_RequeueJob_Handler(srv interface{}, ctx context.Context, dec func
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(OperatorServer).RequeueJob(ctx, req.(*RequeueJobRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_PreviewStops_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PreviewStopsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).PreviewStops(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_PreviewStops_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).PreviewStops(ctx, req.(*PreviewStopsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -3135,6 +3261,96 @@ func _Operator_RotateSecrets_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Operator_ListReceivers_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListReceiversRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).ListReceivers(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_ListReceivers_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).ListReceivers(ctx, req.(*ListReceiversRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_SetReceiver_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetReceiverRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).SetReceiver(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_SetReceiver_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).SetReceiver(ctx, req.(*SetReceiverRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_DeleteReceiver_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteReceiverRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).DeleteReceiver(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_DeleteReceiver_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).DeleteReceiver(ctx, req.(*DeleteReceiverRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_TestReceiver_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(TestReceiverRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).TestReceiver(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_TestReceiver_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).TestReceiver(ctx, req.(*TestReceiverRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_FindTelegramChats_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FindTelegramChatsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).FindTelegramChats(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_FindTelegramChats_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).FindTelegramChats(ctx, req.(*FindTelegramChatsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Operator_RemoveTenant_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(RemoveTenantRequest)
 	if err := dec(in); err != nil {
@@ -3468,6 +3684,10 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Operator_RequeueJob_Handler,
 		},
 		{
+			MethodName: "PreviewStops",
+			Handler:    _Operator_PreviewStops_Handler,
+		},
+		{
 			MethodName: "UpdateJob",
 			Handler:    _Operator_UpdateJob_Handler,
 		},
@@ -3710,6 +3930,26 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RotateSecrets",
 			Handler:    _Operator_RotateSecrets_Handler,
+		},
+		{
+			MethodName: "ListReceivers",
+			Handler:    _Operator_ListReceivers_Handler,
+		},
+		{
+			MethodName: "SetReceiver",
+			Handler:    _Operator_SetReceiver_Handler,
+		},
+		{
+			MethodName: "DeleteReceiver",
+			Handler:    _Operator_DeleteReceiver_Handler,
+		},
+		{
+			MethodName: "TestReceiver",
+			Handler:    _Operator_TestReceiver_Handler,
+		},
+		{
+			MethodName: "FindTelegramChats",
+			Handler:    _Operator_FindTelegramChats_Handler,
 		},
 		{
 			MethodName: "RemoveTenant",

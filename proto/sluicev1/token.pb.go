@@ -33,6 +33,7 @@ type Token struct {
 	ExpiresMs     int64                  `protobuf:"varint,7,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"` // 0 = never
 	IssuedBy      string                 `protobuf:"bytes,8,opt,name=issued_by,json=issuedBy,proto3" json:"issued_by,omitempty"`     // empty = not known
 	State         string                 `protobuf:"bytes,9,opt,name=state,proto3" json:"state,omitempty"`                           // good | expired | used, of a join token
+	SignIn        string                 `protobuf:"bytes,11,opt,name=sign_in,json=signIn,proto3" json:"sign_in,omitempty"`          // link | session, if a person's token is a sign-in link or the browser that used one
 	UsesLeft      int32                  `protobuf:"varint,10,opt,name=uses_left,json=usesLeft,proto3" json:"uses_left,omitempty"`   // how many more machines a join token admits
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -127,6 +128,13 @@ func (x *Token) GetIssuedBy() string {
 func (x *Token) GetState() string {
 	if x != nil {
 		return x.State
+	}
+	return ""
+}
+
+func (x *Token) GetSignIn() string {
+	if x != nil {
+		return x.SignIn
 	}
 	return ""
 }
@@ -574,7 +582,7 @@ var File_sluice_v1_token_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_token_proto_rawDesc = "" +
 	"\n" +
-	"\x15sluice/v1/token.proto\x12\tsluice.v1\"\xfb\x01\n" +
+	"\x15sluice/v1/token.proto\x12\tsluice.v1\"\x94\x02\n" +
 	"\x05Token\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x12\n" +
@@ -586,7 +594,8 @@ const file_sluice_v1_token_proto_rawDesc = "" +
 	"\n" +
 	"expires_ms\x18\a \x01(\x03R\texpiresMs\x12\x1b\n" +
 	"\tissued_by\x18\b \x01(\tR\bissuedBy\x12\x14\n" +
-	"\x05state\x18\t \x01(\tR\x05state\x12\x1b\n" +
+	"\x05state\x18\t \x01(\tR\x05state\x12\x17\n" +
+	"\asign_in\x18\v \x01(\tR\x06signIn\x12\x1b\n" +
 	"\tuses_left\x18\n" +
 	" \x01(\x05R\busesLeft\"\x13\n" +
 	"\x11ListTokensRequest\">\n" +

@@ -35,6 +35,8 @@ export interface SiteStatus { name: string; zone: string; cap_w: number; now_w: 
 export const SiteStatus: SiteStatus = { name: '', zone: '', cap_w: 0, now_w: 0, energy_micro_per_kwh: 0, energy_known: false, watts_estimated: false, estimated_w: 0, legal_entity: '', highest: HighestDraw, demand_charges: [HighestDraw], promises: [Promise], quota: EnergyQuota, floors: [Floor], grid_micro_per_hour: 0, energy_assumed_micro_per_kwh: 0, peak_charges_micro_per_hour: 0 };
 export interface Budget { tenant: string; amount: number; spent: number; committed: number; until_ms: number }
 export const Budget: Budget = { tenant: '', amount: 0, spent: 0, committed: 0, until_ms: 0 };
+export interface InUse { tenants: boolean; statements: boolean; targets: boolean; demand_charges: boolean; jobs: boolean; services: boolean; demand_response: boolean }
+export const InUse: InUse = { tenants: false, statements: false, targets: false, demand_charges: false, jobs: false, services: false, demand_response: false };
 export interface FeedFault { feed: string; text: string; next: string; since_ms: number; age_ms: number; covered: boolean }
 export const FeedFault: FeedFault = { feed: '', text: '', next: '', since_ms: 0, age_ms: 0, covered: false };
 export interface CoinHashprice { coin: string; algorithm: string; merged: string[]; decimal: string; unit: string; age_ms: number; held_until_ms: number }
@@ -43,8 +45,8 @@ export interface DrainGroup { nodes: string; state: string; reason: string }
 export const DrainGroup: DrainGroup = { nodes: '', state: '', reason: '' };
 export interface Hashrate { algorithm: string; hashes_per_second: number }
 export const Hashrate: Hashrate = { algorithm: '', hashes_per_second: 0 };
-export interface Status { servers: Server[]; leader: string; term: number; log_index: number; config_revision: number; nodes: number; devices: DeviceCounts; ai_share_ppm: number; power_w: PowerNow; money_per_hour: MoneyPerHour; plan: PlanSummary; currency: string; market_ms: number; market_speed: number; cluster: string; version: string; jobs: JobCounts; quotes: Quote[]; all_mining: MoneyPerHour; all_parked: MoneyPerHour; targets: TargetStatus[]; config_state: string; config_condition: Condition; config_age_ms: number; sites: SiteStatus[]; sim: boolean; unstored_orders: string[]; budgets: Budget[]; feeds_failing: FeedFault[]; tenants: string[]; hashprices: CoinHashprice[]; gain_micro_per_hour: number | null; drains: DrainGroup[]; hashrates: Hashrate[] }
-export const Status: Status = { servers: [Server], leader: '', term: 0, log_index: 0, config_revision: 0, nodes: 0, devices: DeviceCounts, ai_share_ppm: 0, power_w: PowerNow, money_per_hour: MoneyPerHour, plan: PlanSummary, currency: '', market_ms: 0, market_speed: 0, cluster: '', version: '', jobs: JobCounts, quotes: [Quote], all_mining: MoneyPerHour, all_parked: MoneyPerHour, targets: [TargetStatus], config_state: '', config_condition: Condition, config_age_ms: 0, sites: [SiteStatus], sim: false, unstored_orders: [], budgets: [Budget], feeds_failing: [FeedFault], tenants: [], hashprices: [CoinHashprice], gain_micro_per_hour: null, drains: [DrainGroup], hashrates: [Hashrate] };
+export interface Status { servers: Server[]; leader: string; term: number; log_index: number; config_revision: number; nodes: number; devices: DeviceCounts; ai_share_ppm: number; power_w: PowerNow; money_per_hour: MoneyPerHour; plan: PlanSummary; currency: string; market_ms: number; market_speed: number; cluster: string; version: string; jobs: JobCounts; quotes: Quote[]; all_mining: MoneyPerHour; all_parked: MoneyPerHour; targets: TargetStatus[]; config_state: string; config_condition: Condition; config_age_ms: number; sites: SiteStatus[]; sim: boolean; unstored_orders: string[]; budgets: Budget[]; in_use: InUse; small: boolean; feeds_failing: FeedFault[]; unnotified: string[]; notifications_off: boolean; tenants: string[]; hashprices: CoinHashprice[]; gain_micro_per_hour: number | null; drains: DrainGroup[]; hashrates: Hashrate[] }
+export const Status: Status = { servers: [Server], leader: '', term: 0, log_index: 0, config_revision: 0, nodes: 0, devices: DeviceCounts, ai_share_ppm: 0, power_w: PowerNow, money_per_hour: MoneyPerHour, plan: PlanSummary, currency: '', market_ms: 0, market_speed: 0, cluster: '', version: '', jobs: JobCounts, quotes: [Quote], all_mining: MoneyPerHour, all_parked: MoneyPerHour, targets: [TargetStatus], config_state: '', config_condition: Condition, config_age_ms: 0, sites: [SiteStatus], sim: false, unstored_orders: [], budgets: [Budget], in_use: InUse, small: false, feeds_failing: [FeedFault], unnotified: [], notifications_off: false, tenants: [], hashprices: [CoinHashprice], gain_micro_per_hour: null, drains: [DrainGroup], hashrates: [Hashrate] };
 export interface Isolation { own_accounts: boolean; pid_namespace: boolean; mount_namespace: boolean; tenant_network: boolean }
 export const Isolation: Isolation = { own_accounts: false, pid_namespace: false, mount_namespace: false, tenant_network: false };
 export interface NodeDriver { driver: string; state: string; devices: number; text: string; next: string; isolation: Isolation }
@@ -69,12 +71,12 @@ export interface MiningFailure { code: string; text: string; miner: string; opti
 export const MiningFailure: MiningFailure = { code: '', text: '', miner: '', option: '', exit_code: 0, signal: '', said: '', in_a_row: 0, at_ms: 0, ran_ms: 0, next_ms: 0, again_ms: 0, next: '' };
 export interface Card { index: number; bus_id: string; serial: string }
 export const Card: Card = { index: 0, bus_id: '', serial: '' };
-export interface GpuCooling { fan_percent: number; memory_temperature_milli_c: number }
-export const GpuCooling: GpuCooling = { fan_percent: 0, memory_temperature_milli_c: 0 };
+export interface GpuCooling { fan_percent: number; memory_temperature_milli_c: number; fan_rpm: number }
+export const GpuCooling: GpuCooling = { fan_percent: 0, memory_temperature_milli_c: 0, fan_rpm: 0 };
 export interface GpuPool { pool: string; account: string; worker: string; party: string; active: boolean }
 export const GpuPool: GpuPool = { pool: '', account: '', worker: '', party: '', active: false };
-export interface Gpu { id: string; node: string; model: string; use: string; job: string; coin: string; reason: string; watts: number; sim: boolean; kind: string; site: string; hall: string; rack: string; uuid: string; health: string; note: string; reason_text: string; reason_figures: Figure[]; since_ms: number; epoch: number; assigned: string; money_per_hour: MoneyPerHour; hashrate: number; temperature_milli_c: number; memory: number; shares_accepted: number; shares_rejected: number; process_hashrate: number; pid: number; option: string; health_code: string; foreign: string; sample_age_ms: number; benchmarks: Benchmark[]; seen: string; watts_estimated: boolean; defies: Defies; failure: MiningFailure; failures: number; not_before_ms: number; address: string; mac: string; place: string; pool: string; board_watts: number; profile_hashrate: number; profile_watts: number; loss_per_hour: number; usual_hashrate: number; low_since_ms: number; income_estimated: boolean; card: Card; verdict: string; hot: boolean; cooling: GpuCooling; trouble: string; owner: string; purpose: string; own_work: boolean; account: string; worker: string; pools: GpuPool[]; awaits_adoption: boolean }
-export const Gpu: Gpu = { id: '', node: '', model: '', use: '', job: '', coin: '', reason: '', watts: 0, sim: false, kind: '', site: '', hall: '', rack: '', uuid: '', health: '', note: '', reason_text: '', reason_figures: [Figure], since_ms: 0, epoch: 0, assigned: '', money_per_hour: MoneyPerHour, hashrate: 0, temperature_milli_c: 0, memory: 0, shares_accepted: 0, shares_rejected: 0, process_hashrate: 0, pid: 0, option: '', health_code: '', foreign: '', sample_age_ms: 0, benchmarks: [Benchmark], seen: '', watts_estimated: false, defies: Defies, failure: MiningFailure, failures: 0, not_before_ms: 0, address: '', mac: '', place: '', pool: '', board_watts: 0, profile_hashrate: 0, profile_watts: 0, loss_per_hour: 0, usual_hashrate: 0, low_since_ms: 0, income_estimated: false, card: Card, verdict: '', hot: false, cooling: GpuCooling, trouble: '', owner: '', purpose: '', own_work: false, account: '', worker: '', pools: [GpuPool], awaits_adoption: false };
+export interface Gpu { id: string; node: string; model: string; use: string; job: string; coin: string; reason: string; watts: number; sim: boolean; kind: string; site: string; hall: string; rack: string; uuid: string; health: string; note: string; reason_text: string; reason_figures: Figure[]; since_ms: number; epoch: number; assigned: string; money_per_hour: MoneyPerHour; hashrate: number; temperature_milli_c: number; memory: number; shares_accepted: number; shares_rejected: number; process_hashrate: number; pid: number; option: string; health_code: string; foreign: string; sample_age_ms: number; benchmarks: Benchmark[]; seen: string; watts_estimated: boolean; defies: Defies; failure: MiningFailure; failures: number; not_before_ms: number; address: string; mac: string; place: string; pool: string; board_watts: number; profile_hashrate: number; profile_watts: number; loss_per_hour: number; usual_hashrate: number; low_since_ms: number; income_estimated: boolean; card: Card; verdict: string; hot: boolean; cooling: GpuCooling; trouble: string; owner: string; purpose: string; own_work: boolean; account: string; worker: string; pools: GpuPool[]; awaits_adoption: boolean; out_of_range: string[]; incident: string; severity: string; hot_from_milli_c: number; power_limit_w: number }
+export const Gpu: Gpu = { id: '', node: '', model: '', use: '', job: '', coin: '', reason: '', watts: 0, sim: false, kind: '', site: '', hall: '', rack: '', uuid: '', health: '', note: '', reason_text: '', reason_figures: [Figure], since_ms: 0, epoch: 0, assigned: '', money_per_hour: MoneyPerHour, hashrate: 0, temperature_milli_c: 0, memory: 0, shares_accepted: 0, shares_rejected: 0, process_hashrate: 0, pid: 0, option: '', health_code: '', foreign: '', sample_age_ms: 0, benchmarks: [Benchmark], seen: '', watts_estimated: false, defies: Defies, failure: MiningFailure, failures: 0, not_before_ms: 0, address: '', mac: '', place: '', pool: '', board_watts: 0, profile_hashrate: 0, profile_watts: 0, loss_per_hour: 0, usual_hashrate: 0, low_since_ms: 0, income_estimated: false, card: Card, verdict: '', hot: false, cooling: GpuCooling, trouble: '', owner: '', purpose: '', own_work: false, account: '', worker: '', pools: [GpuPool], awaits_adoption: false, out_of_range: [], incident: '', severity: '', hot_from_milli_c: 0, power_limit_w: 0 };
 export interface ListGpusResponse { gpus: Gpu[]; currency: string; sites_adopting_by_default: string[] }
 export const ListGpusResponse: ListGpusResponse = { gpus: [Gpu], currency: '', sites_adopting_by_default: [] };
 export interface GpuLogsRequest { id: string; follow: boolean; offset: number; tail: number; run: number; previous: boolean }
@@ -129,12 +131,28 @@ export interface ReleaseJobRequest { id: string; request_id: string; resume: boo
 export const ReleaseJobRequest: ReleaseJobRequest = { id: '', request_id: '', resume: false };
 export interface RequeueJobRequest { id: string; request_id: string; hold: boolean; without_files: boolean }
 export const RequeueJobRequest: RequeueJobRequest = { id: '', request_id: '', hold: false, without_files: false };
+export interface DrainNodesRequest { nodes: string[]; reason: string; within_ms: number | null; update: boolean; reboot: boolean; stay: boolean; at_once: number; request_id: string; force: boolean }
+export const DrainNodesRequest: DrainNodesRequest = { nodes: [], reason: '', within_ms: null, update: false, reboot: false, stay: false, at_once: 0, request_id: '', force: false };
 export interface JobCondition { job: string; on: string; delay_ms: number; whole: boolean; way: number }
 export const JobCondition: JobCondition = { job: '', on: '', delay_ms: 0, whole: false, way: 0 };
 export interface JobConditions { conditions: JobCondition[]; unmet: string }
 export const JobConditions: JobConditions = { conditions: [JobCondition], unmet: '' };
 export interface UpdateJobRequest { id: string; request_id: string; name: string | null; tenant: string | null; priority: string | null; bid_micro_per_hour: number | null; time_ms: number | null; not_before_ms: number | null; deadline_ms: number | null; gpus: number | null; per_node: number | null; parallel: number | null; after: JobConditions; env: Record<string, string>; skip_trial: boolean }
 export const UpdateJobRequest: UpdateJobRequest = { id: '', request_id: '', name: null, tenant: null, priority: null, bid_micro_per_hour: null, time_ms: null, not_before_ms: null, deadline_ms: null, gpus: null, per_node: null, parallel: null, after: JobConditions, env: {}, skip_trial: false };
+export interface ApplyServiceRequest { document: string; file: string; request_id: string; dry_run: boolean }
+export const ApplyServiceRequest: ApplyServiceRequest = { document: '', file: '', request_id: '', dry_run: false };
+export interface ScaleServiceRequest { name: string; tenant: string; min: number | null; max: number | null; each: number | null; request_id: string }
+export const ScaleServiceRequest: ScaleServiceRequest = { name: '', tenant: '', min: null, max: null, each: null, request_id: '' };
+export interface DeleteServiceRequest { name: string; tenant: string; request_id: string }
+export const DeleteServiceRequest: DeleteServiceRequest = { name: '', tenant: '', request_id: '' };
+export interface PlanPolicyRequest { document: string; file: string; delete: string[]; prune: boolean }
+export const PlanPolicyRequest: PlanPolicyRequest = { document: '', file: '', delete: [], prune: false };
+export interface PreviewStopsRequest { drain: DrainNodesRequest; fence_node: string; revoke_node: string; cancel_jobs: string[]; requeue_jobs: string[]; hold: boolean; update_job: UpdateJobRequest; apply_service: ApplyServiceRequest; scale_service: ScaleServiceRequest; delete_service: DeleteServiceRequest; remove_tenant: string; policy: PlanPolicyRequest }
+export const PreviewStopsRequest: PreviewStopsRequest = { drain: DrainNodesRequest, fence_node: '', revoke_node: '', cancel_jobs: [], requeue_jobs: [], hold: false, update_job: UpdateJobRequest, apply_service: ApplyServiceRequest, scale_service: ScaleServiceRequest, delete_service: DeleteServiceRequest, remove_tenant: '', policy: PlanPolicyRequest };
+export interface StoppedJob { id: string; name: string; owner: string; tenant: string; service: string; gpus: number; when: string; at_ms: number; within_ms: number; unsaved_ms: number; has_saved: boolean; grace_ms: number; outcome: string; room: string; nodes: string[]; loses_work: boolean; text: string }
+export const StoppedJob: StoppedJob = { id: '', name: '', owner: '', tenant: '', service: '', gpus: 0, when: '', at_ms: 0, within_ms: 0, unsaved_ms: 0, has_saved: false, grace_ms: 0, outcome: '', room: '', nodes: [], loses_work: false, text: '' };
+export interface StopPreview { jobs: StoppedJob[]; total: number; unsaved_gpu_ms: number; loses_work: boolean; finishing: number; summary: string }
+export const StopPreview: StopPreview = { jobs: [StoppedJob], total: 0, unsaved_gpu_ms: 0, loses_work: false, finishing: 0, summary: '' };
 export interface JobLogsRequest { id: string; follow: boolean; offset: number; attempt: number; progress: boolean; node: string; tail: number }
 export const JobLogsRequest: JobLogsRequest = { id: '', follow: false, offset: 0, attempt: 0, progress: false, node: '', tail: 0 };
 export interface JobLogsResponse { data: string; offset: number; end: boolean; node: string }
@@ -167,8 +185,6 @@ export interface ReadJobFilesRequest { id: string; path: string; node: string; c
 export const ReadJobFilesRequest: ReadJobFilesRequest = { id: '', path: '', node: '', checkpoint: false, extended: false, list: false, have: '' };
 export interface ReadJobFilesResponse { data: string; total_bytes: number; sha256: string; changed: string[]; differing: string[]; environments: string[] }
 export const ReadJobFilesResponse: ReadJobFilesResponse = { data: '', total_bytes: 0, sha256: '', changed: [], differing: [], environments: [] };
-export interface ApplyServiceRequest { document: string; file: string; request_id: string; dry_run: boolean }
-export const ApplyServiceRequest: ApplyServiceRequest = { document: '', file: '', request_id: '', dry_run: false };
 export interface Replica { job: string; revision: number; state: string; node: string; address: string; load: number; failures: number; reason_code: string; reason: string; note: string; spare: boolean }
 export const Replica: Replica = { job: '', revision: 0, state: '', node: '', address: '', load: 0, failures: 0, reason_code: '', reason: '', note: '', spare: false };
 export interface ServiceChange { at_ms: number; wanted_before: number; wanted: number; started: number; stopped: number; reason_code: string; reason: string }
@@ -177,24 +193,20 @@ export interface Service { name: string; tenant: string; kind: string; guest: st
 export const Service: Service = { name: '', tenant: '', kind: '', guest: '', actor: '', revision: 0, created_ms: 0, min: 0, max: 0, each: 0, linger_ms: 0, gpus: 0, wanted: 0, ready: 0, outdated: 0, load: 0, reason_code: '', reason: '', currency: '', bid_micro_per_hour: 0, earns_micro_per_hour: 0, earned_micro: 0, energy_micro: 0, replicas: [Replica], changes: [ServiceChange], document: '', withheld: false, serving_revision: 0, update_failed: '', state: '', may_change: false, costs_hidden: false };
 export interface ApplyServiceResponse { service: Service; outcome: string; warnings: string[] }
 export const ApplyServiceResponse: ApplyServiceResponse = { service: Service, outcome: '', warnings: [] };
-export interface ScaleServiceRequest { name: string; tenant: string; min: number | null; max: number | null; each: number | null; request_id: string }
-export const ScaleServiceRequest: ScaleServiceRequest = { name: '', tenant: '', min: null, max: null, each: null, request_id: '' };
 export interface ListServicesRequest { tenants: string[] }
 export const ListServicesRequest: ListServicesRequest = { tenants: [] };
 export interface ListServicesResponse { services: Service[] }
 export const ListServicesResponse: ListServicesResponse = { services: [Service] };
 export interface GetServiceRequest { name: string; tenant: string }
 export const GetServiceRequest: GetServiceRequest = { name: '', tenant: '' };
-export interface DeleteServiceRequest { name: string; tenant: string; request_id: string }
-export const DeleteServiceRequest: DeleteServiceRequest = { name: '', tenant: '', request_id: '' };
 export interface ListEndpointsRequest { tenants: string[] }
 export const ListEndpointsRequest: ListEndpointsRequest = { tenants: [] };
 export interface ServiceEndpoints { name: string; tenant: string; urls: string[] }
 export const ServiceEndpoints: ServiceEndpoints = { name: '', tenant: '', urls: [] };
 export interface ListEndpointsResponse { services: ServiceEndpoints[] }
 export const ListEndpointsResponse: ListEndpointsResponse = { services: [ServiceEndpoints] };
-export interface ExplainGpuRequest { id: string }
-export const ExplainGpuRequest: ExplainGpuRequest = { id: '' };
+export interface ExplainGpuRequest { id: string; changes_only: boolean }
+export const ExplainGpuRequest: ExplainGpuRequest = { id: '', changes_only: false };
 export interface Breakdown { gross: number; risk: number; energy: number; net: number; watts: number; energy_micro_per_kwh: number; pue_ppm: number; board_watts: number; node_watts: number; hashrate: number; hashrate_measured: boolean; watts_measured: boolean; assumed_from: string; energy_unpriced: boolean }
 export const Breakdown: Breakdown = { gross: 0, risk: 0, energy: 0, net: 0, watts: 0, energy_micro_per_kwh: 0, pue_ppm: 0, board_watts: 0, node_watts: 0, hashrate: 0, hashrate_measured: false, watts_measured: false, assumed_from: '', energy_unpriced: false };
 export interface Alternative { use: string; option: string; job: string; money: Breakdown; vs_now: number; reason: Reason; would_win_at: string }
@@ -245,26 +257,24 @@ export interface PolicySchema { kinds: KindSchema[] }
 export const PolicySchema: PolicySchema = { kinds: [KindSchema] };
 export interface ListPoliciesResponse { policies: Policy[]; revision: number; invalid: string[]; bindings_required: boolean; limits_preview: LimitsPreview; contracts: ContractPeriod[]; schema: PolicySchema }
 export const ListPoliciesResponse: ListPoliciesResponse = { policies: [Policy], revision: 0, invalid: [], bindings_required: false, limits_preview: LimitsPreview, contracts: [ContractPeriod], schema: PolicySchema };
-export interface PlanPolicyRequest { document: string; file: string; delete: string[]; prune: boolean }
-export const PlanPolicyRequest: PlanPolicyRequest = { document: '', file: '', delete: [], prune: false };
 export interface PolicyChange { kind: string; name: string; what: string; fields: string[] }
 export const PolicyChange: PolicyChange = { kind: '', name: '', what: '', fields: [] };
 export interface PlannedMove { devices: number; from: string; to: string; model: string }
 export const PlannedMove: PlannedMove = { devices: 0, from: '', to: '', model: '' };
-export interface DisplacedJob { job: string; gpu_ms: number; pay_micro: number }
-export const DisplacedJob: DisplacedJob = { job: '', gpu_ms: 0, pay_micro: 0 };
+export interface DisplacedJob { job: string; gpu_ms: number; pay_micro: number; queued: boolean }
+export const DisplacedJob: DisplacedJob = { job: '', gpu_ms: 0, pay_micro: 0, queued: false };
 export interface TargetOutcome { name: string; mean_ppm: number; last_ppm: number; min_ppm: number; max_ppm: number; missed_ms: number; counted_ms: number; goal: string; count: string; cause: string; per: string; text: string }
 export const TargetOutcome: TargetOutcome = { name: '', mean_ppm: 0, last_ppm: 0, min_ppm: 0, max_ppm: 0, missed_ms: 0, counted_ms: 0, goal: '', count: '', cause: '', per: '', text: '' };
-export interface DayCost { from_ms: number; cost: number; known: boolean; prices: string; document: string; date: string; until_ms: number; restart_cost: number; displaced: DisplacedJob[]; targets: TargetOutcome[]; path: boolean; sampled_days: number; assumes: string; text: string }
-export const DayCost: DayCost = { from_ms: 0, cost: 0, known: false, prices: '', document: '', date: '', until_ms: 0, restart_cost: 0, displaced: [DisplacedJob], targets: [TargetOutcome], path: false, sampled_days: 0, assumes: '', text: '' };
+export interface DayCost { from_ms: number; cost: number; known: boolean; prices: string; document: string; date: string; until_ms: number; restart_cost: number; displaced: DisplacedJob[]; targets: TargetOutcome[]; path: boolean; sampled_days: number; assumes: string; text: string; exact_prices: boolean }
+export const DayCost: DayCost = { from_ms: 0, cost: 0, known: false, prices: '', document: '', date: '', until_ms: 0, restart_cost: 0, displaced: [DisplacedJob], targets: [TargetOutcome], path: false, sampled_days: 0, assumes: '', text: '', exact_prices: false };
 export interface PreviewLine { label: string; text: string; code: string; detail: string; minor: boolean }
 export const PreviewLine: PreviewLine = { label: '', text: '', code: '', detail: '', minor: false };
 export interface PlannedOrder { use: string; pool: string; wallet: string; owner: string }
 export const PlannedOrder: PlannedOrder = { use: '', pool: '', wallet: '', owner: '' };
 export interface PlannedEffect { kind: string; devices: number; when: string; at_ms: number; before: PlannedOrder; after: PlannedOrder; setting: string; code: string; jobs: string[] }
 export const PlannedEffect: PlannedEffect = { kind: '', devices: 0, when: '', at_ms: 0, before: PlannedOrder, after: PlannedOrder, setting: '', code: '', jobs: [] };
-export interface PolicyPlan { check_index: number; changes: PolicyChange[]; moves: PlannedMove[]; before: MoneyPerHour; after: MoneyPerHour; cost_micro_per_hour: number; plan_cost_micro_per_hour: number; below_resolution: boolean; displaced: string[]; targets: TargetStatus[]; currency: string; moved_devices: number; notes: string[]; dates: TargetDate[]; unpriced: string[]; anyway_devices: number; day: DayCost; week: DayCost; total: DayCost; first_days: DayCost[]; absent: string[]; pruned: boolean; lines: PreviewLine[]; summary: string; effects: PlannedEffect[]; warnings: string[]; inert: boolean }
-export const PolicyPlan: PolicyPlan = { check_index: 0, changes: [PolicyChange], moves: [PlannedMove], before: MoneyPerHour, after: MoneyPerHour, cost_micro_per_hour: 0, plan_cost_micro_per_hour: 0, below_resolution: false, displaced: [], targets: [TargetStatus], currency: '', moved_devices: 0, notes: [], dates: [TargetDate], unpriced: [], anyway_devices: 0, day: DayCost, week: DayCost, total: DayCost, first_days: [DayCost], absent: [], pruned: false, lines: [PreviewLine], summary: '', effects: [PlannedEffect], warnings: [], inert: false };
+export interface PolicyPlan { check_index: number; changes: PolicyChange[]; moves: PlannedMove[]; before: MoneyPerHour; after: MoneyPerHour; cost_micro_per_hour: number; plan_cost_micro_per_hour: number; below_resolution: boolean; displaced: string[]; targets: TargetStatus[]; currency: string; moved_devices: number; notes: string[]; dates: TargetDate[]; unpriced: string[]; anyway_devices: number; day: DayCost; week: DayCost; total: DayCost; first_days: DayCost[]; absent: string[]; pruned: boolean; lines: PreviewLine[]; summary: string; effects: PlannedEffect[]; warnings: string[]; inert: boolean; stops: StopPreview; unmeasured: boolean; per_day: boolean }
+export const PolicyPlan: PolicyPlan = { check_index: 0, changes: [PolicyChange], moves: [PlannedMove], before: MoneyPerHour, after: MoneyPerHour, cost_micro_per_hour: 0, plan_cost_micro_per_hour: 0, below_resolution: false, displaced: [], targets: [TargetStatus], currency: '', moved_devices: 0, notes: [], dates: [TargetDate], unpriced: [], anyway_devices: 0, day: DayCost, week: DayCost, total: DayCost, first_days: [DayCost], absent: [], pruned: false, lines: [PreviewLine], summary: '', effects: [PlannedEffect], warnings: [], inert: false, stops: StopPreview, unmeasured: false, per_day: false };
 export interface GetObligationsRequest { days: number; site: string; without_cost: boolean }
 export const GetObligationsRequest: GetObligationsRequest = { days: 0, site: '', without_cost: false };
 export interface Obligation { site: string; zone: string; document: string; what: string; bound_w: number; from_ms: number; until_ms: number; text: string; reference: string }
@@ -513,10 +523,10 @@ export interface ListCoinsResponse { coins: ListedCoin[]; advice: CoinAdvice[]; 
 export const ListCoinsResponse: ListCoinsResponse = { coins: [ListedCoin], advice: [CoinAdvice], fault: '' };
 export interface IssueTokenRequest { kind: string; name: string; roles: string[]; life_ms: number; site: string; hall: string; rack: string; tenant: string; uses: number }
 export const IssueTokenRequest: IssueTokenRequest = { kind: '', name: '', roles: [], life_ms: 0, site: '', hall: '', rack: '', tenant: '', uses: 0 };
-export interface IssueTokenResponse { token: string; join_command: string; note: string; install_command: string }
-export const IssueTokenResponse: IssueTokenResponse = { token: '', join_command: '', note: '', install_command: '' };
-export interface Token { id: string; kind: string; name: string; roles: string[]; tenant: string; created_ms: number; expires_ms: number; issued_by: string; state: string; uses_left: number }
-export const Token: Token = { id: '', kind: '', name: '', roles: [], tenant: '', created_ms: 0, expires_ms: 0, issued_by: '', state: '', uses_left: 0 };
+export interface IssueTokenResponse { token: string; join_command: string; note: string; install_command: string; link: string }
+export const IssueTokenResponse: IssueTokenResponse = { token: '', join_command: '', note: '', install_command: '', link: '' };
+export interface Token { id: string; kind: string; name: string; roles: string[]; tenant: string; created_ms: number; expires_ms: number; issued_by: string; state: string; sign_in: string; uses_left: number }
+export const Token: Token = { id: '', kind: '', name: '', roles: [], tenant: '', created_ms: 0, expires_ms: 0, issued_by: '', state: '', sign_in: '', uses_left: 0 };
 export interface ListTokensResponse { tokens: Token[] }
 export const ListTokensResponse: ListTokensResponse = { tokens: [Token] };
 export interface RevokeTokenRequest { name: string; request_id: string }
@@ -535,6 +545,26 @@ export interface RotateSecretsRequest { request_id: string }
 export const RotateSecretsRequest: RotateSecretsRequest = { request_id: '' };
 export interface RotateSecretsResponse { secrets: number }
 export const RotateSecretsResponse: RotateSecretsResponse = { secrets: 0 };
+export interface Receiver { name: string; kind: string; about: string[]; every_ms: number; page: string; chat: string; chat_title: string; topic: number; api: string; format: string; to: string[]; from: string; server: string; user: string; hello: string; version: number; source: string; destination: string; set_by: string; set_ms: number; delivered_at_ms: number; error: string; next: string }
+export const Receiver: Receiver = { name: '', kind: '', about: [], every_ms: 0, page: '', chat: '', chat_title: '', topic: 0, api: '', format: '', to: [], from: '', server: '', user: '', hello: '', version: 0, source: '', destination: '', set_by: '', set_ms: 0, delivered_at_ms: 0, error: '', next: '' };
+export interface ListReceiversResponse { receivers: Receiver[]; off: boolean; limit: number }
+export const ListReceiversResponse: ListReceiversResponse = { receivers: [Receiver], off: false, limit: 0 };
+export interface SetReceiverRequest { receiver: Receiver; secret: string; request_id: string }
+export const SetReceiverRequest: SetReceiverRequest = { receiver: Receiver, secret: '', request_id: '' };
+export interface DeleteReceiverRequest { name: string; version: number; request_id: string }
+export const DeleteReceiverRequest: DeleteReceiverRequest = { name: '', version: 0, request_id: '' };
+export interface TestReceiverRequest { receiver: Receiver; secret: string }
+export const TestReceiverRequest: TestReceiverRequest = { receiver: Receiver, secret: '' };
+export interface TestDelivery { destination: string; error: string; next: string }
+export const TestDelivery: TestDelivery = { destination: '', error: '', next: '' };
+export interface TestReceiverResponse { deliveries: TestDelivery[] }
+export const TestReceiverResponse: TestReceiverResponse = { deliveries: [TestDelivery] };
+export interface FindTelegramChatsRequest { name: string; api: string; secret: string }
+export const FindTelegramChatsRequest: FindTelegramChatsRequest = { name: '', api: '', secret: '' };
+export interface TelegramChat { chat: string; title: string; topic: number }
+export const TelegramChat: TelegramChat = { chat: '', title: '', topic: 0 };
+export interface FindTelegramChatsResponse { bot: string; chats: TelegramChat[] }
+export const FindTelegramChatsResponse: FindTelegramChatsResponse = { bot: '', chats: [TelegramChat] };
 export interface RemoveTenantRequest { name: string; dry_run: boolean; comment: string }
 export const RemoveTenantRequest: RemoveTenantRequest = { name: '', dry_run: false, comment: '' };
 export interface TenantBackups { to: string; kept_ms: number; data: string[]; trouble: string }
