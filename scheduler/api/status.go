@@ -47,7 +47,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	m.ConfigState, m.ConfigCondition, m.ConfigAgeMs = store.String(), wire.ConditionToProto(store), age.Milliseconds()
 	m.Drains = drainGroups(v)
 	o.addFleet(m, v, visible)
-	m.InUse = featuresInUse(v, m.Sites)
+	m.InUse, m.Small = featuresInUse(v, m.Sites), v.Small()
 	m.Devices.OwnWork = ownWorkGPUs(v, visible.caller)
 	return m, nil
 }

@@ -4,14 +4,16 @@ import { MantineProvider } from '@mantine/core';
 import { QueryClientProvider } from '@tanstack/react-query';
 import { RouterProvider } from '@tanstack/react-router';
 import { askEarly, client } from './api/queries';
-import { takeToken } from './api/token';
+import { hasToken, takeToken } from './api/token';
 import { router } from './pages/router';
 import { followPrinting } from './parts/printing';
 import { loadSlots } from './theme/slots';
 import { theme } from './theme/theme';
 import './theme/index.css';
 
-takeToken();
+// A browser does not load the page again if only the fragment changes, as when a link is pasted into an open tab.
+addEventListener('hashchange', () => { if (hasToken()) location.reload(); });
+await takeToken();
 askEarly();
 loadSlots();
 followPrinting();

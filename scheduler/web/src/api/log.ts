@@ -1,5 +1,5 @@
 import { passing } from './again';
-import { address, ApiError, open } from './client';
+import { address, ApiError, idPath, open } from './client';
 import { bytes64, lineReader, pump } from './stream';
 
 export interface LogQuery { attempt?: number; follow?: boolean; progress?: boolean; offset?: number; node?: string }
@@ -11,23 +11,41 @@ type Take = (piece: Uint8Array, offset: number, gap: number) => void;
 export async function readLog(id: string, query: LogQuery, signal: AbortSignal, take: Take, opened?: () => void): Promise<boolean> {
   const res = await open(address(`jobs/${encodeURIComponent(id)}/logs`, { ...query }), { signal });
   opened?.();
-  if (!res.body) return false;
   let whole = false;
   let next = query.offset ?? 0;
+  await readMessages(res, (m) => {
+    if (query.node && m.node !== query.node) throw new ApiError(200, '', 'invalid', 'this server sends only the first node’s log', '');
+    const piece = bytes64(m.data ?? '');
+    const offset = Number(m.offset ?? 0);
+    take(piece, offset, Math.max(offset - next, 0));
+    next = Math.max(next, offset + piece.length);
+    whole = m.end ?? false;
+  });
+  return whole;
+}
+
+interface LogMessage { data?: string; offset?: number | string; node?: string; end?: boolean; run_ended?: boolean }
+
+/** readMessages passes on the messages of a job's or a miner's log, and throws the error that ends it. */
+async function readMessages(res: Response, take: (m: LogMessage) => void): Promise<void> {
+  if (!res.body) return;
   await pump(res.body, lineReader((line) => {
     if (!line) return;
-    const m = JSON.parse(line) as { result?: { data?: string; offset?: number | string; node?: string; end?: boolean }; error?: { kind?: string; text?: string; message?: string; next?: string } };
+    const m = JSON.parse(line) as { result?: LogMessage; error?: { kind?: string; text?: string; message?: string; next?: string } };
     if (m.error) throw new ApiError(200, '', m.error.kind ?? '', m.error.text ?? m.error.message ?? 'the log ended with an error', m.error.next ?? '');
-    if (m.result && query.node && m.result.node !== query.node) throw new ApiError(200, '', 'invalid', 'this server sends only the first node’s log', '');
-    if (m.result) {
-      const piece = bytes64(m.result.data ?? '');
-      const offset = Number(m.result.offset ?? 0);
-      take(piece, offset, Math.max(offset - next, 0));
-      next = Math.max(next, offset + piece.length);
-    }
-    whole = m.result?.end ?? false;
+    if (m.result) take(m.result);
   }));
-  return whole;
+}
+
+/** readMinerLog reads the newest run of a device's miner as far as it is written, or the run before it. */
+export async function readMinerLog(id: string, query: { previous: boolean; tail?: number }, signal?: AbortSignal): Promise<{ blob: Blob; ended: boolean }> {
+  const pieces: BlobPart[] = [];
+  let ended = false;
+  await readMessages(await open(address('logs/gpus/' + idPath(id), query), { signal }), (m) => {
+    pieces.push(bytes64(m.data ?? '') as BlobPart);
+    ended = m.run_ended ?? false;
+  });
+  return { blob: new Blob(pieces), ended };
 }
 
 const wait = 2000;

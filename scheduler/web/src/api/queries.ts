@@ -180,8 +180,9 @@ export const useCalls = (query: ListCallsRequest, enabled: boolean) => useQuery(
 /** useProof is asked for anew each time that it is shown, because the proof of a running call grows. */
 export const useProof = (id: string) => useQuery({ queryKey: ['proof', id], queryFn: ({ signal }) => api.proof(id, signal), gcTime: 0 });
 export const useWeek = (site: string) => useQuery({ queryKey: ['week', site], queryFn: ({ signal }) => api.week(site, signal), refetchInterval: 60e3 });
+/** A device's readings change without an event. */
 export const useExplainGpu = (id: string) =>
-  useQuery({ queryKey: ['explain', 'gpu', id], queryFn: ({ signal }) => api.explainGpu(id, signal), enabled: id !== '' });
+  useQuery({ queryKey: ['explain', 'gpu', id], queryFn: ({ signal }) => api.explainGpu(id, signal), enabled: id !== '', refetchInterval: 10e3 });
 export const useExplainJob = (id: string) =>
   useQuery({ queryKey: ['explain', 'job', id], queryFn: ({ signal }) => api.explainJob(id, signal), enabled: id !== '' });
 /** The load reaches no log, and so no event: services are asked for by the clock, too. */

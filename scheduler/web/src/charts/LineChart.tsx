@@ -106,6 +106,7 @@ export function LineChart({ xs: allXs, series: all, to: end, zone, unit, height,
     plot.current?.setData([x, ...series.map((s) => [...s.values, last(s.values)].slice(0, x.length))] as unknown as uPlot.AlignedData);
   }, [xs, series, to, width, height, scheme, zone, margin, shape]);
 
+  const empty = series.every((s) => s.values.every((v) => v === null));
   const msPerPixel = (to - xs[0]) / (width - axisWidth - margin);
   const mark = picked && overlap(picked, { from: xs[0], to });
   const click = (e: MouseEvent) => {
@@ -115,8 +116,9 @@ export function LineChart({ xs: allXs, series: all, to: end, zone, unit, height,
 
   return (
     <div className="line-chart">
-      <div className="read">{index != null && index < xs.length ? read(first + index) : <span className="mut">{xs.length ? unit : 'The record has nothing for this time.'}</span>}{own ? <button type="button" onClick={() => setOwn(undefined)}>Zoom out</button> : null}</div>
-      <div className="plot" ref={host} role="img" aria-label={label} style={{ height }} onClick={click}>
+      <div className="read">{index != null && index < xs.length ? read(first + index) : <span className="mut">{unit}</span>}{own ? <button type="button" onClick={() => setOwn(undefined)}>Zoom out</button> : null}</div>
+      <div className="plot" ref={host} role="img" aria-label={empty ? `${unit}: no data for this time` : label} style={{ height }} onClick={click}>
+        {empty ? <p className="empty">No data for this time.</p> : null}
         {mark ? <i className="picked" style={{ left: axisWidth + (mark.from - xs[0]) / msPerPixel, width: (mark.to - mark.from) / msPerPixel }} /> : null}
         {ends.map((e, i) => {
           const s = series[i];

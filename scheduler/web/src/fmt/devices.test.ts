@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { complete } from '../api/normal';
 import { Gpu, MoneyPerHour } from '../api/types';
 import { csv } from './csv';
-import { against, costly, found, gridOf, perHash, refused, rowOf, sorted, weak } from './devices';
+import { against, costly, found, gridOf, perHash, rowOf, sorted, weak } from './devices';
+import { rejectedPart } from './health';
 
 const device = (o: Partial<Gpu>): Gpu => complete(Gpu, { use: 'mining', option: 'BTC', health: 'healthy', site: 's', hall: 'h', ...o });
 const s21 = device({ id: 'h1/0', model: 'Antminer S21', hashrate: 200e15, board_watts: 3500, watts: 3640, profile_hashrate: 200e15, profile_watts: 3500, money_per_hour: { ...MoneyPerHour, revenue: 0.4e6, energy: 0.2184e6, net: 0.1816e6 } });
@@ -35,8 +36,8 @@ test('what nobody knows is no figure, and never a loss', () => {
   const r = rowOf(device({ id: 'h1/2', hashrate: -1, board_watts: -1, watts: 0 }), true);
   expect([perHash(r.joules), Number.isNaN(r.earns), costly(r), weak(r)]).toEqual(['–', true, false, false]);
   expect(costly(rowOf(old, false))).toBe(false); // its energy has no price
-  expect(refused(device({ shares_accepted: -1, shares_rejected: -1 }))).toBeNaN();
-  expect(refused(device({ shares_accepted: 98, shares_rejected: 2 }))).toBe(0.02);
+  expect(rejectedPart(device({ shares_accepted: -1, shares_rejected: -1 }))).toBeNaN();
+  expect(rejectedPart(device({ shares_accepted: 98, shares_rejected: 2 }))).toBe(0.02);
 });
 
 test('a search looks through all that is shown, word by word', () => {

@@ -1,16 +1,17 @@
 import type { Gpu } from '../api/types';
-import { fixed, hashrate, MINUS, NBSP } from './number';
-import { optionText, useOf, useText, useValue } from './use';
+import { fanPercent, rejectedPart } from './health';
+import { fixed, MINUS, NBSP } from './number';
+import { useOf, useText, useValue } from './use';
 import { isAt } from './view';
 
 /** DeviceSearch is what the address says of the list of devices, so that a view can be mailed. */
 export interface DeviceSearch { q?: string; model?: string; use?: string; show?: Show; sort?: Column; down?: boolean; open?: string }
 
 /** shows are the questions with which a person comes. */
-export const shows = ['costly', 'weak', 'trouble'] as const;
+export const shows = ['trouble', 'costly', 'weak'] as const;
 export type Show = (typeof shows)[number];
 
-export const columns = ['place', 'device', 'model', 'use', 'efficiency', 'earns', 'net', 'temperature', 'shares', 'watts', 'loss', 'trouble'] as const;
+export const columns = ['place', 'device', 'model', 'use', 'hashrate', 'fan', 'efficiency', 'earns', 'net', 'temperature', 'shares', 'watts', 'loss', 'trouble'] as const;
 export type Column = (typeof columns)[number];
 
 /** Row is a device with what is said of it, worked out once for sorting, searching and drawing. */
@@ -62,15 +63,13 @@ const names = new Intl.Collator('en', { numeric: true }).compare;
 const figure: Partial<Record<Column, (r: Row) => number>> = {
   efficiency: (r) => (Number.isNaN(r.ratio) ? r.joules * 1e-30 : r.ratio), // of a device without a profile only another such one says something
   earns: (r) => r.earns - (r.pays || 0), net: (r) => (r.g.use === 'unknown' ? NaN : r.g.money_per_hour.net),
-  temperature: (r) => (r.g.temperature_milli_c > 0 ? r.g.temperature_milli_c : NaN), shares: (r) => refused(r.g),
+  temperature: (r) => (r.g.temperature_milli_c > 0 ? r.g.temperature_milli_c : NaN), shares: (r) => rejectedPart(r.g),
+  hashrate: (r) => (r.g.hashrate > 0 ? r.g.hashrate : NaN), fan: (r) => (r.g.cooling.fan_rpm > 0 ? r.g.cooling.fan_rpm : fanPercent(r.g)),
   watts: (r) => (r.g.use === 'unknown' || r.g.watts < 0 ? NaN : r.g.watts), loss: (r) => r.g.loss_per_hour || NaN,
 };
 const word: Partial<Record<Column, (r: Row) => string>> = {
   place: (r) => r.hall + '/' + r.place, device: (r) => r.g.id, model: (r) => r.g.model, use: (r) => r.use, trouble: (r) => r.trouble,
 };
-
-/** refused is the share of a device's shares that its pool did not take; NaN where nobody counts. */
-export const refused = (g: Gpu): number => (g.shares_accepted < 0 || g.shares_accepted + g.shares_rejected <= 0 ? NaN : Math.max(0, g.shares_rejected) / (g.shares_accepted + Math.max(0, g.shares_rejected)));
 
 /** sorted orders rows by a column. What is not known comes last, whichever way. */
 export function sorted(rows: Row[], by: Column, down: boolean): Row[] {
@@ -105,16 +104,13 @@ export function against(ratio: number): string {
   return percent === 0 ? 'as its profile' : `${percent > 0 ? '+' : MINUS}${Math.abs(percent)}${NBSP}% to profile`;
 }
 
-/** doing is what stands under a device's use: its pool, its rate. */
-export const doing = (g: Gpu): string => [g.hashrate > 0 ? hashrate(g.hashrate) : '', g.account, g.pool].filter(Boolean).join(' · ') || (g.option ? optionText(g.option) : '');
-
 /** gridOf is the list for a spreadsheet. */
 export const gridOf = (rows: Row[], currency: string) => ({
-  head: ['site', 'hall', 'rack', 'place', 'device', 'node', 'address', 'mac', 'model', 'does', 'pool', 'hashrate H/s', 'W at the board', 'J/TH', 'profile J/TH', `earns ${currency}/kWh`, `pays ${currency}/kWh`, `net ${currency}/h`, 'temperature C', 'accepted', 'rejected', 'trouble', `loss ${currency}/h`, 'owner', 'account', 'worker'],
+  head: ['site', 'hall', 'rack', 'place', 'device', 'node', 'address', 'mac', 'model', 'does', 'pool', 'hashrate H/s', 'W at the board', 'J/TH', 'profile J/TH', `earns ${currency}/kWh`, `pays ${currency}/kWh`, `net ${currency}/h`, 'temperature C', 'accepted', 'rejected', 'trouble', `loss ${currency}/h`, 'owner', 'account', 'worker', 'fan %'],
   rows: rows.map((r) => [
     r.g.site, r.g.hall, r.g.rack, r.g.place, r.g.id, r.g.node, r.g.address, r.g.mac, r.g.model, useValue(useOf(r.g)), r.g.pool, known(r.g.hashrate / 1000, 0), known(r.g.board_watts, 0), known(r.joules * 1e12, 2), known((r.joules / r.ratio) * 1e12, 2),
     known(r.earns / 1e6, 4), known(r.pays / 1e6, 4), known(r.g.money_per_hour.net / 1e6, 4, true), known(r.g.temperature_milli_c / 1000, 1), known(r.g.shares_accepted, 0), known(r.g.shares_rejected, 0), r.trouble, known(r.g.loss_per_hour / 1e6, 4) || '',
-    r.g.owner, r.g.account, r.g.worker,
+    r.g.owner, r.g.account, r.g.worker, known(fanPercent(r.g), 0),
   ]),
 });
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { csv } from './csv';
-import { bytes, digitsFor, energyText, fixed, hashrate, money, perKWh, power, rate, share, signed } from './number';
+import { bytes, digitsFor, energyText, fixed, hashrate, money, perKWh, power, share, signed } from './number';
+import { rateFormat } from './rate';
 import { capital, sentence } from './reason';
 import { countOf, inScope, rackOf, sum, tree } from './scope';
 import { clock, instant, offset, range, span, stamp, when } from './time';
@@ -24,7 +25,7 @@ describe('numbers', () => {
   });
   it('keeps about four figures of money', () => {
     expect([50e3, 1.5e6, 83e6, 2e9, -83e6].map(digitsFor)).toEqual([4, 2, 1, 0, 1]);
-    expect(rate(83_000_000, 'USD')).toBe(`83.0${B}USD/h`);
+    expect(rateFormat('USD', false).text(83_000_000)).toBe(`83.0${B}USD/h`);
     expect(perKWh(100_000, 'USD')).toBe(`0.100${B}USD/kWh`);
     expect(money(-1, 4)).toBe('0.0000');
   });

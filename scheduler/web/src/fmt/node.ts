@@ -1,4 +1,4 @@
-import type { DeviceCounts, Incident, Node } from '../api/types';
+import type { Incident, Node } from '../api/types';
 import { count } from './number';
 
 export const placeText = (n: Node | Incident): string => [n.site, n.hall, n.rack].filter(Boolean).join(' / ');
@@ -8,13 +8,17 @@ export const scopeOf = (n: Node): string => [n.site, n.hall, n.rack, n.id].map((
 
 /** matches tells whether a node lies in a place and has the searched text. */
 export function matches(n: Node, { scope, q = '' }: { scope?: string; q?: string }): boolean {
-  const text = [n.id, n.state, n.maintenance.state, n.maintenance.reason].join(' ').toLowerCase();
+  const text = [n.id, n.state, stateText(n), n.maintenance.state, n.maintenance.reason].join(' ').toLowerCase();
   return (!scope || `${scopeOf(n)}/`.startsWith(`${scope}/`)) && text.includes(q.toLowerCase());
 }
 
-export function usesText(d: DeviceCounts): string {
-  const uses = { 'in AI jobs': d.training, mining: d.mining, parked: d.parked, other: d.other };
-  return Object.entries(uses).filter(([, n]) => n > 0).map(([use, n]) => `${count(n)} ${use}`).join(', ') || 'none';
+/** stateText is a node's state for people. */
+export const stateText = (n: Node): string => (n.state === 'unknown' ? 'offline' : n.state);
+
+export function usesText(n: Node): string {
+  const d = n.devices;
+  const uses = { 'in AI jobs': d.training, mining: d.mining, parked: d.parked, [n.state === 'ready' ? 'other' : 'offline']: d.other };
+  return Object.entries(uses).filter(([, devices]) => devices > 0).map(([use, devices]) => `${count(devices)} ${use}`).join(', ') || 'none';
 }
 
 /** kindsByNode gathers the kinds of each node's incidents. */

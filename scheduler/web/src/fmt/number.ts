@@ -41,9 +41,6 @@ export function digitsFor(micro: number): number {
 /** digitsOfBooks keeps the cents of a period, as the command line does, while the figure has room for them. */
 export const digitsOfBooks = (micro: number): number => (Math.abs(micro) < 1e11 ? 2 : 0);
 
-export const rate = (micro: number, currency: string, digits = digitsFor(micro)) =>
-  money(micro, digits) + NBSP + currency + '/h';
-
 export const amount = (micro: number, currency: string, digits = digitsFor(micro)) =>
   money(micro, digits) + NBSP + currency;
 
@@ -98,12 +95,13 @@ export function energyText(
 ): string {
   const plain = (b.watts * b.energy_micro_per_kwh) / 1000;
   const cooled = (plain * b.pue_ppm) / 1e6;
-  const pue = b.pue_ppm > 0 ? fixed(b.pue_ppm, 1e6, 2) : '';
+  const pue = b.pue_ppm > 0 && b.pue_ppm !== 1e6 ? fixed(b.pue_ppm, 1e6, 2) : '';
   const price = b.energy_unpriced ? 'an unknown price' : perKWh(b.energy_micro_per_kwh, currency);
-  if (pue && b.node_watts) return `(${power(b.board_watts ?? 0)} + ${power(b.node_watts)} of the node) × PUE ${pue} × ${price}`;
-  if (pue && b.board_watts) return `${power(b.board_watts)} × PUE ${pue} × ${price}`;
+  const factors = pue ? `× PUE ${pue} × ${price}` : `× ${price}`;
+  if (b.node_watts) return `(${power(b.board_watts ?? 0)} + ${power(b.node_watts)} of the node) ${factors}`;
+  if (b.board_watts) return `${power(b.board_watts)} ${factors}`;
   if (pue && Math.abs(cooled - b.energy) < Math.abs(plain - b.energy)) return `${power(b.watts)} × PUE ${pue} × ${price}`;
-  return `${power(b.watts)} × ${price}` + (pue && b.pue_ppm !== 1e6 ? `, PUE ${pue} included` : '');
+  return `${power(b.watts)} × ${price}` + (pue ? `, PUE ${pue} included` : '');
 }
 
 /** trueMinus sets the hyphens before figures in a sentence of the server as minus signs. */

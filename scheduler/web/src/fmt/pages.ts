@@ -1,16 +1,22 @@
-/** Page is one address of the menu. `also` matches the pages of its objects, and `needs` names a method of the API. */
+import type { Feature } from './features';
+
+/**
+ * Page is one address of the menu. `also` matches the pages of its objects, and `needs` names a method of the API.
+ * The menu lists a page with a `feature` only while that is shown.
+ */
 export interface Page {
   name: string;
   to: '/' | '/incidents' | '/trends' | '/devices' | '/nodes' | '/jobs' | '/services' | '/power' | '/money' | '/targets' | '/settings' | '/policies' | '/changes'
     | '/statements' | '/machines';
   also?: RegExp;
   needs?: string;
+  feature?: Feature;
 }
 
 export interface Section { name: string; pages: Page[] }
 
-const jobPages: Page[] = [{ name: 'Jobs', to: '/jobs', also: /^\/(?:why\/job|jobs)\/(.+)/ }, { name: 'Services', to: '/services' }];
-const statements: Page = { name: 'Statements', to: '/statements' };
+const jobPages: Page[] = [{ name: 'Jobs', to: '/jobs', also: /^\/(?:why\/job|jobs)\/(.+)/ }, { name: 'Services', to: '/services', feature: 'services' }];
+const statements: Page = { name: 'Statements', to: '/statements', feature: 'statements' };
 
 /** tenantPages are the menu of a tenant's people. The other pages are about the whole fleet. */
 export const tenantPages: Page[] = [{ name: 'Machines', to: '/machines' }, ...jobPages, statements];
@@ -24,7 +30,7 @@ export const sections: Section[] = [
   },
   { name: 'Jobs', pages: jobPages },
   { name: 'Power', pages: [{ name: 'Power', to: '/power' }] },
-  { name: 'Finance', pages: [{ name: 'Money', to: '/money' }, statements, { name: 'Targets', to: '/targets' }] },
+  { name: 'Finance', pages: [{ name: 'Money', to: '/money' }, statements, { name: 'Targets', to: '/targets', feature: 'targets' }] },
   {
     name: 'Settings',
     pages: [{ name: 'Settings', to: '/settings' }, { name: 'Policy', to: '/policies' }, { name: 'Changes', to: '/changes', needs: 'ListAudit' }],

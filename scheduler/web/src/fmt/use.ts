@@ -37,7 +37,7 @@ export function assignedOf(g: Doing): Use {
 }
 
 const kinds: Record<string, string> = {
-  training: 'AI jobs', draining: 'switching',
+  training: 'AI jobs', draining: 'switching', unknown: 'offline', offline: 'missing',
   guarantee: 'unused guarantees', 'machine-fee': 'machine fees', 'job-credit': 'credits for jobs', 'hosting-credit': 'credits for hosting',
 };
 

@@ -23,11 +23,11 @@ export function LoginLink({ name, role, tenant, caller }: { name: string; role: 
     <section className="card" aria-label="Login">
       <header><h2>Login of {name}</h2></header>
       <div className="pad stackv">
-        <p className="sec">Without a company account, {name} needs a link, and a new one for a new role. It works for {lifeDays} days.</p>
+        <p className="sec">Without a company account, {name} needs a link, and a new one for a new role. It works for {lifeDays} days, and keeps a browser signed in for 30 days each time.</p>
         {issue.error ? <Fail error={issue.error} /> : null}
         {issue.data ? (
           <>
-            <Command>{`${document.baseURI}#token=${encodeURIComponent(issue.data.token)}`}</Command>
+            <Command>{`${document.baseURI}#token=${encodeURIComponent(issue.data.token)}&remember`}</Command>
             <p role="status">Send it as you would a password. Sluice shows it only once.</p>
           </>
         ) : <div className="actions"><Button loading={issue.isPending} onClick={() => issue.mutate()}>Make a login link</Button></div>}

@@ -6,6 +6,8 @@ import { client } from '../api/queries';
 import type { Token } from '../api/types';
 import { Fail } from '../parts/bits';
 
+const signIns: Partial<Record<string, string>> = { link: 'unused link', session: 'signed-in browser' };
+
 export const refreshLogins = () => client.invalidateQueries({ queryKey: ['tokens'] });
 
 /** useLogins lists the valid tokens of people. */
@@ -28,7 +30,7 @@ export function Logins({ tokens }: { tokens: Token[] }) {
           <li key={t.id}>
             <div>
               <b>{t.name}</b>
-              <div className="sm sec">{[...t.roles, t.issued_by && `made by ${t.issued_by}`, `ID ${t.id}`].filter(Boolean).join(', ')}</div>
+              <div className="sm sec">{[signIns[t.sign_in], ...t.roles, t.issued_by && `made by ${t.issued_by}`, `ID ${t.id}`].filter(Boolean).join(', ')}</div>
             </div>
             {asked === t.id
               ? <Button className="danger" variant="filled" loading={revoke.isPending} onClick={() => revoke.mutate(t.id)}>Revoke for good</Button>

@@ -3,14 +3,16 @@ import { Button, NativeSelect, SegmentedControl, TextInput } from '@mantine/core
 import { useSearch } from '@tanstack/react-router';
 import { useDevices, useJobs, useStatus } from '../api/queries';
 import { csv, download } from '../fmt/csv';
-import { type Column, type DeviceSearch, fits, found, gridOf, type Row, rowOf, type Show, sorted } from '../fmt/devices';
+import { type Column, type DeviceSearch, fits, found, gridOf, type Row, rowOf, type Show, shows, sorted } from '../fmt/devices';
 import { scopeAt } from '../fmt/group';
-import { count, money } from '../fmt/number';
+import { count } from '../fmt/number';
+import { smallRate } from '../fmt/rate';
 import { kindText } from '../fmt/use';
 import { zoneOf } from '../fmt/zone';
 import { ActOn } from '../parts/ActOn';
 import { useGo, useLayer, useTyped, useView } from '../parts/address';
 import { Pending } from '../parts/bits';
+import { useRate } from '../parts/cluster';
 import { DeviceDay } from '../parts/DeviceDay';
 import { DeviceGrid } from '../parts/DeviceGrid';
 import { Source, Well } from '../parts/known';
@@ -40,6 +42,7 @@ export function Devices() {
   const list = useMemo(() => sorted(found(rows, { q: text, model, use, show }), sort, down), [rows, text, model, use, show, sort, down]);
   const here = useMemo(() => (all ?? []).filter((g) => chosen.has(g.id)), [all, chosen]);
   const place = useMemo(() => scopeAt(scope ?? ''), [scope]);
+  const places = useMemo(() => rows.some((r) => r.place !== rows[0].place || r.g.site !== rows[0].g.site), [rows]);
   if (all) seen(all.map((g) => g.coin));
   if (!status || !all || (tenant && !jobs)) return <Pending error={q.error ?? running.error} />;
   const currency = status.currency;
@@ -51,7 +54,7 @@ export function Devices() {
         <span className="grow" />
         <Button onClick={() => download('sluice-devices.csv', csv(gridOf(list, currency)))}>CSV</Button>
       </div>
-      <Choose rows={rows} search={search} set={set} currency={currency} />
+      <Choose rows={rows} search={search} set={set} />
       <section className="card devices" aria-label="Devices">
         <div className={'acts' + (chosen.size ? ' on' : '')} role="toolbar" aria-label="Actions on the chosen devices">
           <span role="status">{chosen.size ? <><b>{count(here.length)}</b> chosen</> : 'Choose devices to act on them'}</span>
@@ -60,7 +63,7 @@ export function Devices() {
           <span className="grow" />
           <ActOn chosen={here} all={all} place={place} onDone={() => choose(new Set())} />
         </div>
-        <DeviceGrid rows={list} any={all.length > 0} chosen={chosen} onChoose={choose} sort={sort} down={down} currency={currency} onOpen={open}
+        <DeviceGrid rows={list} any={all.length > 0} places={places} chosen={chosen} onChoose={choose} sort={sort} down={down} currency={currency} onOpen={open}
           onSort={(by: Column) => set({ sort: by === 'place' && (down || sort !== 'place') ? undefined : by, down: sort === by && !down ? true : undefined })} />
         <Source asks="devices" command="sluice gpu list" />
       </section>
@@ -71,7 +74,12 @@ export function Devices() {
 
 const labels: Record<Show, string> = { costly: 'Unprofitable', weak: 'Underperforming', trouble: 'In trouble' };
 
-function Choose({ rows, search, set, currency }: { rows: Row[]; search: DeviceSearch; set: (patch: Partial<DeviceSearch>, typing?: boolean) => void; currency: string }) {
+/** A list of so few devices fits on a screen, and needs no search. */
+const fewDevices = 8;
+
+function Choose({ rows, search, set }: { rows: Row[]; search: DeviceSearch; set: (patch: Partial<DeviceSearch>, typing?: boolean) => void }) {
+  const rate = useRate();
+  const searchable = rows.length > fewDevices || Boolean(search.q ?? search.model ?? search.use);
   const [text, setText] = useTyped(search.q, (q) => set({ q }, true));
   const { unpriced, models, uses, counts, loss, low, missed } = useMemo(() => {
     const tell = (of: (r: Row) => string) => [...new Set(rows.map(of))].filter(Boolean).sort(new Intl.Collator('en', { numeric: true }).compare);
@@ -88,16 +96,16 @@ function Choose({ rows, search, set, currency }: { rows: Row[]; search: DeviceSe
   return (
     <>
       <div className="filters wrap" role="search">
-        <TextInput size="xs" aria-label="Find a device" placeholder="address, MAC, place, account, trouble" value={text} onChange={(e) => setText(e.currentTarget.value)} autoComplete="off" spellCheck={false} className="finds" />
+        {searchable ? <TextInput size="xs" aria-label="Find a device" placeholder="address, MAC, place, account, trouble" value={text} onChange={(e) => setText(e.currentTarget.value)} autoComplete="off" spellCheck={false} className="finds" /> : null}
         <SegmentedControl aria-label="Which" value={search.show ?? 'all'} onChange={(v) => set({ show: v === 'all' ? undefined : v })}
-          data={[{ value: 'all', label: `All (${count(rows.length)})` }, ...(['costly', 'weak', 'trouble'] as const).map((s) => ({ value: s, label: `${labels[s]} (${count(counts[s])})` }))]} />
-        {choice('Model', search.model, models, (model) => set({ model }), 'every model')}
-        {choice('Use', search.use, uses, (use) => set({ use }), 'every use')}
+          data={[{ value: 'all', label: `All (${count(rows.length)})` }, ...shows.filter((s) => s === 'trouble' || s === search.show || counts[s] > 0).map((s) => ({ value: s, label: `${labels[s]} (${count(counts[s])})` }))]} />
+        {searchable ? choice('Model', search.model, models, (model) => set({ model }), 'every model') : null}
+        {searchable ? choice('Use', search.use, uses, (use) => set({ use }), 'every use') : null}
       </div>
       <p className="worth" role="status">
-        {counts.costly ? <><b>{count(counts.costly)}</b> {counts.costly === 1 ? 'device costs' : 'devices cost'} more for power than {counts.costly === 1 ? 'it earns' : 'they earn'}: <b>{money(Math.abs(loss), 2)} {currency}/h</b> lost.</> : rows.length && !unpriced ? <Well asks="devices" last="no device at a loss">Every working device pays for its power.</Well> : null}
+        {counts.costly ? <><b>{count(counts.costly)}</b> {counts.costly === 1 ? 'device costs' : 'devices cost'} more for power than {counts.costly === 1 ? 'it earns' : 'they earn'}: <b>{smallRate(rate, Math.abs(loss))} {rate.unit}</b> lost.</> : rows.length && !unpriced ? <Well asks="devices" last="no device at a loss">Every working device pays for its power.</Well> : null}
         {unpriced ? <> The price of power is not known for <b>{count(unpriced)}</b> of the working devices.</> : null}
-        {low ? <> <b>{count(low)}</b> {low === 1 ? 'mines below its' : 'mine below their'} usual rate{missed ? <>: <b>{money(missed, 2)} {currency}/h</b> missed</> : null}.</> : null}
+        {low ? <> <b>{count(low)}</b> {low === 1 ? 'mines below its' : 'mine below their'} usual rate{missed ? <>: <b>{smallRate(rate, missed)} {rate.unit}</b> missed</> : null}.</> : null}
       </p>
     </>
   );

@@ -3,9 +3,9 @@ import { useSearch } from '@tanstack/react-router';
 import { useCaller, useIncidents } from '../api/queries';
 import type { Incident } from '../api/types';
 import { chosen, shows, sorts, word, type IncidentSearch } from '../fmt/incident';
-import { rate } from '../fmt/number';
 import { useGo } from '../parts/address';
 import { Card, Fail, Pending, State } from '../parts/bits';
+import { useRate } from '../parts/cluster';
 import { IncidentTable } from '../parts/IncidentTable';
 import { Source, Well } from '../parts/known';
 
@@ -34,7 +34,7 @@ export function Incidents() {
       </div>
       {q.error ? <div style={{ marginBottom: 14 }}><Fail error={q.error} /></div> : null}
       <section className="card" aria-label="Now" style={{ marginBottom: 14 }}>
-        <Verdict list={list} all={all.length} cost={q.data.cost_micro_per_hour} currency={currency} />
+        <Verdict list={list} all={all.length} cost={q.data.cost_micro_per_hour} />
         {all.length > 1 ? <Kinds list={chosen(all, { ...search, kind: undefined }, caller?.name ?? '')} on={search.kind} onKind={(kind) => set({ kind })} /> : null}
         <Source asks="incidents" command="sluice incident list" />
       </section>
@@ -43,7 +43,7 @@ export function Incidents() {
           head: ['key', 'severity', 'what', 'why', 'code', `costs ${currency}/h`, 'since', 'next', 'command', 'who', 'note'],
           rows: list.map((i) => [i.key, i.severity, i.what, i.text, i.code, i.cost_micro_per_hour < 0 ? '' : i.cost_micro_per_hour / 1e6, i.since_ms ? new Date(i.since_ms).toISOString() : '', i.next, i.command, i.owner, i.note]),
         })}>
-          <IncidentTable list={list.slice(0, most)} now={now} currency={currency} />
+          <IncidentTable list={list.slice(0, most)} now={now} />
           {list.length > most ? <p className="note sm">{list.length - most} more are in the menu’s table and in the CSV.</p> : null}
         </Card>
       )}
@@ -60,7 +60,8 @@ const Kinds = ({ list, on, onKind }: { list: Incident[]; on: string | undefined;
   </div>
 );
 
-function Verdict({ list, all, cost, currency }: { list: Incident[]; all: number; cost: number; currency: string }) {
+function Verdict({ list, all, cost }: { list: Incident[]; all: number; cost: number }) {
+  const rate = useRate();
   if (all === 0) {
     return <p className="verdict alone" role="status"><Well asks="incidents" last="no incident"><span className="dot" aria-hidden="true" /> Nothing is broken. Every node answers, every power cap and target holds, and every price is fresh.</Well></p>;
   }
@@ -70,7 +71,7 @@ function Verdict({ list, all, cost, currency }: { list: Incident[]; all: number;
   const n = list.length === 1 ? '1 incident' : `${list.length} incidents`;
   return (
     <p className="verdict alone" role="status">
-      {unpriced === list.length ? `${n}. The cost is not known.` : <>{n} {list.length === 1 ? 'costs' : 'cost'} <b>{rate(cost, currency)}</b>{unpriced ? `. The cost of ${unpriced} of them is not known` : ''}.</>}
+      {unpriced === list.length ? `${n}. The cost is not known.` : <>{n} {list.length === 1 ? 'costs' : 'cost'} <b>{rate.text(cost)}</b>{unpriced ? `. The cost of ${unpriced} of them is not known` : ''}.</>}
     </p>
   );
 }

@@ -14,6 +14,7 @@ import { kindText } from '../fmt/use';
 import { daysOf, HOUR, mostHours, quoted, whereOf } from '../fmt/view';
 import { useGo, useTime, useView } from '../parts/address';
 import { Card, Fail } from '../parts/bits';
+import { useShown, useSmall } from '../parts/cluster';
 import { Hashprices } from '../parts/Hashprices';
 import { Loading, Source, useAwaited } from '../parts/known';
 import { without } from '../parts/MoneyCard';
@@ -32,7 +33,9 @@ export function Money() {
   const named = periods(now + offset(now, zone));
   const { from, to } = daysOf(view, now, zone) ?? named[2];
   const where = whereOf(view);
-  const by = search.by ?? 'site';
+  const status = useStatus().data;
+  const shown = useShown();
+  const by = search.by ?? (status?.small ? 'model' : 'site');
   const all = useBooks({ from, to, where }, true);
   const rows = useBooks({ from, to, where, by: [by] }, true);
   const current = rows.data;
@@ -42,7 +45,6 @@ export function Money() {
   const whole = where.length === 0;
   const hours = useHours(all.data, now, whole);
   const months = useMonths();
-  const status = useStatus().data;
   const period = `--from ${from}${to === from ? '' : ` --to ${to}`}`;
   const command = [period, ...where.map((w) => `--where ${quoted(w)}`)].join(' ');
   const days = { from, to, where, period, command };
@@ -56,6 +58,9 @@ export function Money() {
       {all.error ? <Fail error={all.error} /> : null}
       {!all.data ? (all.error ? null : <Loading />) : (
         <div className="stackv">
+          {!all.data.total.device_ms && to >= named[0].from ? (
+            <p className="card note">This page counts hours that are over, and has none for these days yet. <Link className="lnk" to="/">Overview</Link> includes the present hour.</p>
+          ) : null}
           <div>
             <Figures books={all.data} before={against?.before} comparable={!against?.books_begin_ms}>
               <GainTile hours={hours} whole={whole} currency={all.data.currency} digits={digitsOfBooks(all.data.total.revenue)} />
@@ -74,10 +79,10 @@ export function Money() {
             </Asked>
           </Card>
           <Hashprices list={status?.hashprices ?? []} now={now} zone={zone} />
-          <TenantCostsCard {...days} />
-          <div className="two even flush">
+          {shown('tenants') ? <TenantCostsCard {...days} /> : null}
+          <div className={shown('targets') ? 'two even flush' : undefined}>
             <BreakEvenCard {...days} />
-            <Targets from={from} to={to} now={now} currency={all.data.currency} command={period} />
+            {shown('targets') ? <Targets from={from} to={to} now={now} currency={all.data.currency} command={period} /> : null}
           </div>
           <CorrectionsCard {...days} />
           <Months months={months.data?.months} error={months.error} currency={all.data.currency} present={named[0].from.slice(0, 7)} />
@@ -99,10 +104,16 @@ function Closed({ months, from, to }: { months: Month[]; from: string; to: strin
   );
 }
 
+/** useEnergyUnit returns the unit of energy and its watt-hours. */
+const useEnergyUnit = (): [string, number] => (useSmall() ? ['kWh', 1e3] : ['MWh', 1e6]);
+
 function Figures({ books: b, before, comparable, children }: { books: Books; before: BooksRow | undefined; comparable: boolean; children: ReactNode }) {
   const t = b.total;
+  const shown = useShown();
+  const [energyUnit, wattHours] = useEnergyUnit();
   const d = digitsOfBooks(Math.max(Math.abs(t.revenue), Math.abs(t.net)));
   const cost = t.energy + t.peak_charges;
+  const drawn = (wh: number) => fixed(wh, wattHours, wattHours > 1e3 && wh < 1e8 ? 3 : 1);
   const per = (ms: number) => (ms ? `${money((t.net * HOUR) / ms, 4)} ${b.currency} a device-hour` : 'nothing is booked');
   const was = (of: (r: BooksRow) => number, show = (v: number) => money(v, d)) => {
     if (!before) return null;
@@ -133,7 +144,7 @@ function Figures({ books: b, before, comparable, children }: { books: Books; bef
           <span className="u">{b.currency}</span>
         </div>
         <div className="s">
-          mining {money(t.mining_revenue, d)} · AI jobs {money(t.training_revenue, d)}
+          mining {money(t.mining_revenue, d)}{shown('jobs') ? ` · AI jobs ${money(t.training_revenue, d)}` : ''}
           {t.hosting_revenue ? ` · hosting ${money(t.hosting_revenue, d)}` : ''}{t.grid_revenue ? ` · grid ${money(t.grid_revenue, d)}` : ''}
         </div>
         {t.internal_revenue ? <div className="s">AI jobs: customers pay {money(t.training_revenue - t.internal_revenue, d)} · internal {money(t.internal_revenue, d)}</div> : null}
@@ -151,37 +162,41 @@ function Figures({ books: b, before, comparable, children }: { books: Books; bef
             ? `at ${perKWh((t.energy * 1000) / (t.wh - t.unpriced_wh), b.currency)} on average`
             : t.wh > 0
               ? 'no kWh has a price'
-              : 'no energy was drawn'}
+              : t.device_ms ? 'no energy was drawn' : 'nothing is booked'}
         </div>
         {was((r) => -r.energy)}
       </div>
       <div className="kpi">
         <div className="l">Drawn</div>
         <div className="v">
-          {fixed(t.wh, 1e6, t.wh < 1e8 ? 3 : 1)}
-          <span className="u">MWh</span>
+          {drawn(t.wh)}
+          <span className="u">{energyUnit}</span>
         </div>
         <div className="s">{fixed(t.device_ms, HOUR, 0)} device-hours</div>
-        {was((r) => r.wh, (wh) => fixed(wh, 1e6, wh < 1e8 ? 3 : 1))}
+        {was((r) => r.wh, drawn)}
       </div>
-      <div className="kpi">
-        <div className="l">Demand charges</div>
-        <div className="v">
-          {money(-t.peak_charges, d)}
-          <span className="u">{b.currency}</span>
+      {shown('demand_charges') || t.peak_charges ? (
+        <div className="kpi">
+          <div className="l">Demand charges</div>
+          <div className="v">
+            {money(-t.peak_charges, d)}
+            <span className="u">{b.currency}</span>
+          </div>
+          <div className="s">{cost ? `${fixed(100 * t.peak_charges, cost, 1)} % of the cost of power` : ''}</div>
+          {was((r) => -r.peak_charges)}
         </div>
-        <div className="s">{cost ? `${fixed(100 * t.peak_charges, cost, 1)} % of the cost of power` : ''}</div>
-        {was((r) => -r.peak_charges)}
-      </div>
-      <div className="kpi">
-        <div className="l">Lost work</div>
-        <div className="v">
-          {money(-t.lost, d)}
-          <span className="u">{b.currency}</span>
+      ) : null}
+      {shown('jobs') ? (
+        <div className="kpi">
+          <div className="l">Lost work</div>
+          <div className="v">
+            {money(-t.lost, d)}
+            <span className="u">{b.currency}</span>
+          </div>
+          <div className="s">{fixed(t.lost_ms, HOUR, 1)} GPU-h unsaved; not part of net</div>
+          {was((r) => -r.lost)}
         </div>
-        <div className="s">{fixed(t.lost_ms, HOUR, 1)} GPU-h unsaved; not part of net</div>
-        {was((r) => -r.lost)}
-      </div>
+      ) : null}
     </section>
   );
 }
@@ -247,16 +262,17 @@ function Fall({ books: b, hours, command }: { books: Books; hours: Hours | null 
   );
 }
 
-const columns: { head: string; of: (r: BooksRow) => number; scale: number; digits: number }[] = [
+/** The table leaves out an optional column that is empty. */
+const allColumns: { head: string; of: (r: BooksRow) => number; scale: number; digits: number; optional?: true }[] = [
   { head: 'Device-h', of: (r) => r.device_ms, scale: HOUR, digits: 0 },
   { head: 'MWh', of: (r) => r.wh, scale: 1e6, digits: 3 },
   { head: 'Mining', of: (r) => r.mining_revenue, scale: 1e6, digits: 2 },
-  { head: 'AI jobs', of: (r) => r.training_revenue, scale: 1e6, digits: 2 },
-  { head: 'Of it internal', of: (r) => r.internal_revenue, scale: 1e6, digits: 2 },
-  { head: 'Hosting', of: (r) => r.hosting_revenue, scale: 1e6, digits: 2 },
-  { head: 'Grid', of: (r) => r.grid_revenue, scale: 1e6, digits: 2 },
+  { head: 'AI jobs', of: (r) => r.training_revenue, scale: 1e6, digits: 2, optional: true },
+  { head: 'Of it internal', of: (r) => r.internal_revenue, scale: 1e6, digits: 2, optional: true },
+  { head: 'Hosting', of: (r) => r.hosting_revenue, scale: 1e6, digits: 2, optional: true },
+  { head: 'Grid', of: (r) => r.grid_revenue, scale: 1e6, digits: 2, optional: true },
   { head: 'Energy cost', of: (r) => r.energy, scale: 1e6, digits: 2 },
-  { head: 'Demand charges', of: (r) => r.peak_charges, scale: 1e6, digits: 2 },
+  { head: 'Demand charges', of: (r) => r.peak_charges, scale: 1e6, digits: 2, optional: true },
   { head: 'Net', of: (r) => r.net, scale: 1e6, digits: 2 },
 ];
 
@@ -271,7 +287,10 @@ const jobLink = (j: Job | undefined) => j && (
 function Rows({ books: b, by, before }: { books: Books; by: string; before: Books | undefined }) {
   const list = ['day', 'month'].includes(by) ? b.rows : [...b.rows].sort((x, y) => Math.abs(y.net) - Math.abs(x.net));
   const jobs = useJobsById(by === 'job' ? list.slice(0, most).map((r) => r.keys.job ?? '') : []).data;
+  const [energyUnit, wattHours] = useEnergyUnit();
   if (!b.rows.length) return <p className="note">The books have nothing for these days.</p>;
+  const columns = allColumns.filter((c) => !c.optional || b.rows.some(c.of))
+    .map((c) => (c.head === 'MWh' ? { ...c, head: energyUnit, scale: wattHours, digits: wattHours > 1e3 ? 3 : 1 } : c));
   const was = before && !['day', 'month'].includes(by) ? new Map(before.rows.map((r) => [r.keys[by] ?? '', r])) : undefined;
   const netOf = (r: BooksRow | undefined) => (r?.device_ms || r?.net ? money(r.net, 2) : <span className="mut">–</span>);
   const row = (r: BooksRow, name: string, sum?: boolean) => (

@@ -1,13 +1,14 @@
 import { Link, useParams } from '@tanstack/react-router';
 import { useCaller, useIncidents, useJobs, useNodeDevices, useNodes, useStatus } from '../api/queries';
-import type { Gpu, Node, NodeMaintenance, Status } from '../api/types';
+import type { Node, NodeMaintenance, Status } from '../api/types';
 import { placeText, scopeOf, usesText } from '../fmt/node';
-import { bytes, cents, count, fixed, power } from '../fmt/number';
+import { bytes, count, power } from '../fmt/number';
 import { barredAt } from '../fmt/rights';
 import { span } from '../fmt/time';
-import { useOf, useText } from '../fmt/use';
 import { zoneOf } from '../fmt/zone';
-import { Card, Fail, Pending, State } from '../parts/bits';
+import { Card, Fail, Pending } from '../parts/bits';
+import { useShown } from '../parts/cluster';
+import { HealthTable } from '../parts/Health';
 import { IncidentTable } from '../parts/IncidentTable';
 import { JobTable } from '../parts/JobTable';
 import { Loading, useNow, Well } from '../parts/known';
@@ -87,7 +88,7 @@ function NodeIncidents({ id }: { id: string }) {
   return (
     <Card title="Incidents" asks="incidents" command={`sluice incident list --node ${id}`}>
       {list.length
-        ? <IncidentTable list={list} now={q.data.market_ms} currency={q.data.currency} />
+        ? <IncidentTable list={list} now={q.data.market_ms} />
         : <p className="note"><Well asks="incidents" last="no incident here">This node has no incident.</Well></p>}
     </Card>
   );
@@ -95,24 +96,15 @@ function NodeIncidents({ id }: { id: string }) {
 
 function Work({ node, status }: { node: Node; status: Status }) {
   const devices = useNodeDevices(node.id);
+  const shown = useShown();
   if (!devices.data) return devices.error ? <Fail error={devices.error} /> : <Loading />;
   const jobs = [...new Set([...devices.data.map((g) => g.job), ...node.maintenance.jobs])].filter(Boolean);
   const all = <Link className="lnk" to="/devices" search={{ scope: scopeOf(node) }}>Open in Devices</Link>;
   return (
     <>
-      <Card title="Jobs">{jobs.length ? <NodeJobs ids={jobs} status={status} /> : <p className="note">No job runs on this node.</p>}</Card>
-      <Card title="Devices" sub={usesText(node.devices)} tools={all} asks="nodes" command={`sluice node show ${node.id}`}>
-        <div className="scroll">
-          <table className="rows">
-            <thead>
-              <tr>
-                <th>Device</th><th>Model</th><th>Health</th><th>Use</th>
-                <th className="num">Temperature</th><th className="num">Draw</th><th className="num">Net {status.currency}/h</th>
-              </tr>
-            </thead>
-            <tbody>{devices.data.slice(0, maxDevices).map((g) => <DeviceRow key={g.id} device={g} />)}</tbody>
-          </table>
-        </div>
+      {shown('jobs') ? <Card title="Jobs">{jobs.length ? <NodeJobs ids={jobs} status={status} /> : <p className="note">No job runs on this node.</p>}</Card> : null}
+      <Card title="Devices" sub={usesText(node)} tools={all} asks="nodes" command={`sluice node show ${node.id}`}>
+        <HealthTable devices={devices.data.slice(0, maxDevices)} />
         {devices.data.length > maxDevices ? <p className="note sm">Devices lists all {count(devices.data.length)}.</p> : null}
       </Card>
     </>
@@ -124,15 +116,3 @@ function NodeJobs({ ids, status }: { ids: string[]; status: Status }) {
   if (!q.data) return q.error ? <Fail error={q.error} /> : <Loading />;
   return <JobTable jobs={q.data.jobs} now={status.market_ms} currency={status.currency} zone={zoneOf(status.sites, '')} />;
 }
-
-const DeviceRow = ({ device: g }: { device: Gpu }) => (
-  <tr>
-    <td className="nw"><Link className="b" to="/why/gpu/$" params={{ _splat: g.id }}>{g.id}</Link></td>
-    <td className="nw">{g.model}</td>
-    <td>{g.trouble ? <span className="badge bad">trouble</span> : <State>{g.health}</State>}</td>
-    <td className="sec wide">{useText(useOf(g))}{g.trouble ? <div className="sm">{g.trouble}</div> : null}</td>
-    <td className={g.hot ? 'num hide-s bad' : 'num hide-s'}>{g.temperature_milli_c > 0 ? `${fixed(g.temperature_milli_c, 1000, 0)} °C` : '–'}</td>
-    <td className="num hide-s">{g.watts < 0 || g.use === 'unknown' ? 'not known' : power(g.watts)}</td>
-    <td className="num hide-s">{cents(g.money_per_hour.net)}</td>
-  </tr>
-);

@@ -60,7 +60,7 @@ const Row = ({ node, kinds }: { node: Node; kinds: string[] }) => (
     <td><NodeState node={node} /></td>
     <td><span className="controls">{kinds.map((kind) => <State key={kind}>{word(kind)}</State>)}</span></td>
     <td className="sec hide-s">{placeText(node)}</td>
-    <td className="sec wide">{usesText(node.devices)}</td>
+    <td className="sec wide">{usesText(node)}</td>
     <td className="num hide-s">{node.state === 'ready' ? power(node.watts) : 'not known'}</td>
   </tr>
 );

@@ -1,6 +1,6 @@
 import { useCallback, useMemo, useState } from 'react';
 import { Link, useSearch } from '@tanstack/react-router';
-import { useCaller, useFleet, useIncidents, useMoney, useNodes, usePast, usePlaceMoney, usePower, useStatus } from '../api/queries';
+import { useCaller, useDevices, useFleet, useIncidents, useMoney, useNodes, usePast, usePlaceMoney, usePower, useStatus } from '../api/queries';
 import { type FleetRow, PlaceMoney, type Status } from '../api/types';
 import { moneyWithin } from '../fmt/books';
 import { at } from '../fmt/incident';
@@ -9,13 +9,14 @@ import { countOf, inScope, rackOf } from '../fmt/scope';
 import { HOUR, hoursBack, mostHours, type View, whereOf } from '../fmt/view';
 import { AddNode } from '../parts/AddNode';
 import { useGo, useLayer, useTime, useView } from '../parts/address';
-import { Pending } from '../parts/bits';
+import { Card, Fail, Pending } from '../parts/bits';
 import { CoinAdvice } from '../parts/CoinAdvice';
 import { CurtailButton } from '../parts/Curtail';
 import { Decision } from '../parts/Decision';
 import { Hashrates } from '../parts/Hashrates';
+import { HealthTable } from '../parts/Health';
 import { HeatCard } from '../parts/HeatCard';
-import { Source } from '../parts/known';
+import { Loading, Source } from '../parts/known';
 import { Kpis } from '../parts/Kpis';
 import { Act } from '../parts/Layer';
 import { MoneyCard } from '../parts/MoneyCard';
@@ -41,10 +42,11 @@ export function Overview() {
   if (!s || !fleet.data) return <Pending error={fleet.error} />;
   const { rows: all, places } = fleet.data;
   seen(all.map((r) => r.coin));
-  return (
+  const place = <Place all={all} earns={places.find((p) => p.path === scope) ?? PlaceMoney} scope={scope} s={s} />;
+  return s.small && !scope ? place : (
     <div className="lay">
       <Tree rows={all} scope={scope} onScope={look} onApart={tellApart} sites={s.sites} currency={s.currency} places={places} incidents={incidents} />
-      <Place all={all} earns={places.find((p) => p.path === scope) ?? PlaceMoney} scope={scope} s={s} />
+      {place}
     </div>
   );
 }
@@ -52,6 +54,16 @@ export function Overview() {
 function NodeLine({ id }: { id: string }) {
   const node = useNodes().data?.find((n) => n.id === id);
   return node ? <><NodeState node={node} /><Link className="lnk" to="/nodes/$id" params={{ id }}>Open node {id}</Link></> : null;
+}
+
+/** FewDevices lists the devices of a small cluster. */
+function FewDevices() {
+  const { data, error } = useDevices();
+  return (
+    <Card title="Devices" asks="devices" command="sluice gpu list">
+      {data ? <HealthTable devices={data} /> : error ? <Fail error={error} /> : <Loading />}
+    </Card>
+  );
 }
 
 function Place({ all, earns, scope, s }: { all: FleetRow[]; earns: PlaceMoney; scope: string; s: Status }) {
@@ -64,7 +76,10 @@ function Place({ all, earns, scope, s }: { all: FleetRow[]; earns: PlaceMoney; s
   const list = useMemo(() => all.filter((r) => inScope(r, scope)), [all, scope]);
   const shift = before ? Math.ceil((span.to - span.from) / HOUR) * HOUR : 0;
   const where = whereOf({ scope: scope || undefined });
-  const [from, to] = [Math.floor(span.from / HOUR) * HOUR, Math.ceil(span.to / HOUR) * HOUR];
+  // The last hours begin at the nearest full hour, so that a day's sum never reads as that of 25 hours.
+  const from = (zoom.span ? Math.floor : Math.round)(span.from / HOUR) * HOUR;
+  const to = Math.ceil(span.to / HOUR) * HOUR;
+  const small = s.small && !scope;
   const fixed = zoom.span && { from_ms: from, until_ms: to }; // A span up to now stays the same question from hour to hour.
   const whole = useMoney(choice, { hours: hoursBack(from, now, mostHours), ...fixed }, !scope);
   const wholeBefore = useMoney([choice, before], { hours: hoursBack(from - shift, now, mostHours), until_ms: fixed?.until_ms }, !scope && shift > 0);
@@ -78,15 +93,15 @@ function Place({ all, earns, scope, s }: { all: FleetRow[]; earns: PlaceMoney; s
   const power = usePower(hours);
   const past = usePast(hours, scope, search.open ?? '', list);
   const broken = incidents.data?.incidents.filter((i) => at(i, scope));
-  const needs = <Needs list={broken} elsewhere={(incidents.data?.incidents.length ?? 0) - (broken?.length ?? 0)} currency={s.currency} />;
+  const needs = <Needs list={broken} elsewhere={(incidents.data?.incidents.length ?? 0) - (broken?.length ?? 0)} />;
   const node = scope.split('/').at(3);
   const odd = (k: string) => countOf(list.filter((r) => r.use === k));
   return (
     <div className="main">
       <div className="hd">
-        <h1>{scope ? scope.split('/').join(' / ') : 'All sites'}</h1>
+        <h1>{scope ? scope.split('/').join(' / ') : s.sites.length > 1 ? 'All sites' : 'Overview'}</h1>
         {node ? <NodeLine id={node} /> : null}
-        {odd('unknown') ? <span className="badge warn">{odd('unknown')} unknown</span> : null}
+        {odd('unknown') ? <span className="badge warn">{odd('unknown')} offline</span> : null}
         {odd('quarantined') ? <span className="badge bad">{odd('quarantined')} quarantined</span> : null}
         <span className="grow" />
         {list.length ? <PlaceOverride path={scope} /> : null}
@@ -99,7 +114,8 @@ function Place({ all, earns, scope, s }: { all: FleetRow[]; earns: PlaceMoney; s
         <section className="card"><p className="note">{all.length ? `No device is at ${scope}.` : `No node has joined yet. ${adding ? 'An administrator adds a node here, or with: sluice token node --invite' : '“Add a node…” makes the command to run on it.'}`}</p></section>
       ) : (
         <>
-          <Kpis status={s} rows={list} earns={earns} scope={scope} history={booked ? history : undefined} earlier={booked ? earlier : undefined} power={power.data}>{needs}</Kpis>
+          {small ? <div className="stackv lead"><section className="card">{needs}</section><FewDevices /></div> : null}
+          <Kpis status={s} rows={list} earns={earns} scope={scope} history={booked ? history : undefined} earlier={booked ? earlier : undefined} power={power.data}>{small ? null : needs}</Kpis>
           {scope ? null : <CoinAdvice />}
           <Hashrates rows={list} />
           <Source bare asks="fleet" command="sluice status"><Decision plan={s.plan} currency={s.currency} /></Source>

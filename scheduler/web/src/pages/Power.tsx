@@ -76,7 +76,7 @@ function Verdict({ data, fullest, sites }: { data: Data; fullest: PowerZone[]; s
       <div className="kpis flat">
         <Kpi label="Draws now" value={watts(sum((z) => z.now_w))} note={whole >= 0 ? `of ${power(whole)}${sites.length > 1 ? ', all sites' : ''}` : sites.length > 1 ? 'not every site has a cap' : 'no cap of its own'} />
         <Kpi label="Room left" value={tightest ? watts(Math.max(0, tightest.cap_w - tightest.now_w)) : ['–', '']} note={tightest ? `in ${scopeName(tightest)}, which is nearest its cap` : 'no cap is set'} />
-        <Kpi label="Can be shed" value={watts(sum((z) => z.shed_w))} note={`all mining, within ${range(data.stop_ms)}${silent ? `; ${power(silent)} is not heard` : ''}`} />
+        <Kpi label="Can be shed" value={watts(sum((z) => z.shed_w))} note={`all mining, within ${range(data.stop_ms)}${silent ? `; ${power(silent)} is offline` : ''}`} />
         <Kpi label="Energy price" value={prices.length ? [perKWh(Math.max(...prices), data.currency).split('\u00a0')[0], `${data.currency}/kWh`] : ['–', '']} note={prices.length === 0 ? 'not known' : sites.length > 1 ? 'the most expensive site' : sites[0].site} />
       </div>
       <Source asks="power" command="sluice status" />

@@ -3,7 +3,8 @@ import { Button } from '@mantine/core';
 import { Link, useSearch } from '@tanstack/react-router';
 import { useCaller, useService, useServices, useStatus } from '../api/queries';
 import type { Replica, Service } from '../api/types';
-import { amount, count, digitsOfBooks, perGpuHour, rate } from '../fmt/number';
+import { amount, count, digitsOfBooks, perGpuHour } from '../fmt/number';
+import { rateFormat } from '../fmt/rate';
 import { barred } from '../fmt/rights';
 import { changeText, loadText, rangeText, revisionText, serviceId } from '../fmt/service';
 import { when } from '../fmt/time';
@@ -68,7 +69,7 @@ function ServiceTable({ list, chosen }: { list: Service[]; chosen: Service | und
               </td>
               <td className="num">{count(s.ready)} of {count(s.wanted)}<span className="only-s"> ready</span></td>
               <td className="nw">{loadText(s.load, s.kind)}</td>
-              <td className="num">{rate(s.earns_micro_per_hour, s.currency, 2)}</td>
+              <td className="num">{rateFormat(s.currency, false).text(s.earns_micro_per_hour, 2)}</td>
               <td className="sec wide">{s.reason} <Code>{s.reason_code}</Code></td>
             </tr>
           ))}

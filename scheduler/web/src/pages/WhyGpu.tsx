@@ -1,9 +1,12 @@
 import { Link, useParams } from '@tanstack/react-router';
 import { useExplainGpu, useStatus } from '../api/queries';
 import type { Alternative, Breakdown, GpuExplanation, Status } from '../api/types';
+import { useRate, useShown } from '../parts/cluster';
+import { Health } from '../parts/Health';
+import { MinerLog } from '../parts/MinerLog';
 import { Swatch } from '../theme/fills';
 import { seen, slot } from '../theme/slots';
-import { bytes, energyText, fixed, hashrate, money, power, rate, signed, trueMinus } from '../fmt/number';
+import { bytes, energyText, hashrate, money, signed, trueMinus } from '../fmt/number';
 import { span, when } from '../fmt/time';
 import { assignedOf, colourKey, parseUse, shortId, useOf, useText } from '../fmt/use';
 import { zoneOf } from '../fmt/zone';
@@ -32,6 +35,8 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
   const zone = zoneOf(s.sites, g.site);
   const now = e.market_ms || s.market_ms;
   const use = useOf(g);
+  const rate = useRate();
+  const shown = useShown();
   seen([g.coin, ...e.alternatives.map((a) => parseUse(a.use, a.option, a.job).coin)]);
   const waiting = use.job || e.alternatives.find((a) => a.job && a.reason.code !== 'PRICE')?.job || e.alternatives.find((a) => a.job)?.job || '';
   const places = [g.site, g.hall, g.rack, g.node.split('/').pop() ?? ''];
@@ -49,33 +54,21 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
         {g.owner ? <Link className="badge ok" to="/statements" search={{ customer: g.owner }}>hosted for {g.owner}</Link> : null}
         {g.sim ? <span className="badge line">simulated</span> : null}
         {g.assigned && parseUse(g.assigned).kind !== use.kind ? <span className="badge warn">next: {useText(assignedOf(g))}</span> : null}
-        {g.hot ? <State>hot</State> : null}
-        {g.health && g.health !== 'healthy' ? <State>{g.health_code ? `${g.health}: ${g.health_code}` : g.health}</State> : null}
+        {g.health && g.health !== 'healthy' && !g.trouble ? <State>{g.health_code ? `${g.health}: ${g.health_code}` : g.health}</State> : null}
         <span className="grow" />
         <ActOn chosen={[g]} />
       </div>
-      <div className="facts">
-        <span>draw at the meter <b>{g.watts < 0 || use.kind === 'unknown' ? 'not known' : power(g.watts)}</b></span>
-        <span>net <b>{rate(g.money_per_hour.net, e.currency)}</b></span>
-        {g.loss_per_hour > 0 ? <span>loses <b>{rate(g.loss_per_hour, e.currency)}</b></span> : null}
-        {use.kind === 'mining' ? <span>hashrate <b>{hashrate(g.hashrate)}{g.sim ? ', modelled' : ''}</b></span> : null}
-        {g.temperature_milli_c > 0 ? <span>temperature <b>{fixed(g.temperature_milli_c, 1000, 0)} °C</b></span> : null}
-        {g.shares_accepted >= 0 ? <span>shares <b>{fixed(g.shares_accepted, 1, 0)} accepted, {fixed(Math.max(0, g.shares_rejected), 1, 0)} rejected</b></span> : null}
-        {g.sample_age_ms > 0 ? <span className="badge warn">some figures are {span(g.sample_age_ms)} old: the device has sent no believable value since</span> : null}
-        {g.memory > 0 ? <span>memory <b>{bytes(g.memory)}</b></span> : null}
-        {g.pid > 0 ? <span>process <b>{g.pid}{g.process_hashrate > 0 ? ', really ' + hashrate(g.process_hashrate) : ''}</b></span> : null}
-        {g.uuid ? <span>uuid <b>{g.uuid}</b></span> : null}
-        {g.card?.bus_id ? <span>card <b>index {g.card.index}, bus {g.card.bus_id}</b></span> : null}
-        {g.card?.serial ? <span>serial <b>{g.card.serial}</b></span> : null}
-        {g.note && g.health !== 'healthy' ? <span>fault <b>{g.note}</b></span> : null}
-        {g.foreign ? <span>used by <b>{g.foreign}</b>, not ours</span> : null}
+      <div className="stackv lead">
+        <Health of={g} />
+        {g.sample_age_ms > 0 ? <p className="sm sec">Some figures are {span(g.sample_age_ms)} old: the device has sent no believable value since.</p> : null}
       </div>
       <div className="why">
         <div className="stackv">
+          <MinerLog of={g} />
           <section className="card" aria-label="Verdict">
             <p className="verdict">{trueMinus(e.verdict)}</p>
             {e.steps.length ? <div className="pad"><NextSteps steps={e.steps} /></div> : null}
-            <Margin b={e.now} sim={g.sim} coin={colourKey(use, slot)} pays={g.own_work ? 'own work has no revenue' : use.kind === 'training' ? 'the job’s bid' : use.kind === 'mining' ? `${use.coin} after fees` : 'no revenue'} currency={e.currency} parked={e.alternatives.find((a) => a.use === 'parked')?.money} />
+            <Margin b={e.now} sim={g.sim} coin={colourKey(use, slot)} pays={g.own_work ? 'own work has no revenue' : use.kind === 'training' ? 'the job’s bid' : use.kind === 'mining' ? `${use.coin} after fees` : 'no revenue'} parked={e.alternatives.find((a) => a.use === 'parked')?.money} />
             <Thresholds e={e} />
             <Source asks="explain" command={`sluice explain gpu ${g.id}`}>
               <span>{e.quote_age_ms < 0 ? 'no price needed' : `prices ${span(e.quote_age_ms)} old`}</span>
@@ -90,14 +83,30 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
         </div>
         <div className="stackv">
           <TrendCard of={{ device: g.id }} zone={zone} />
-          {waiting ? <JobCard id={waiting} now={now} /> : <section className="card"><p className="note">No queued job could use this device.</p></section>}
+          {waiting ? <JobCard id={waiting} now={now} /> : null}
+          {!waiting && shown('jobs') ? <section className="card"><p className="note">No queued job could use this device.</p></section> : null}
+          <section className="card pad facts" aria-label="Facts">
+            <span>net <b>{rate.text(g.money_per_hour.net)}</b></span>
+            {g.loss_per_hour > 0 ? <span>loses <b>{rate.text(g.loss_per_hour)}</b></span> : null}
+            {g.hot_from_milli_c > 0 ? <span>hot from <b>{g.hot_from_milli_c / 1000} °C</b></span> : null}
+            {g.memory > 0 ? <span>memory <b>{bytes(g.memory)}</b></span> : null}
+            {g.pid > 0 ? <span>process <b>{g.pid}{g.sim && g.process_hashrate > 0 ? ', really ' + hashrate(g.process_hashrate) : ''}</b></span> : null}
+            {g.address ? <span>address <b>{g.address}</b></span> : null}
+            {g.uuid ? <span>uuid <b>{g.uuid}</b></span> : null}
+            {g.card?.bus_id ? <span>card <b>index {g.card.index}, bus {g.card.bus_id}</b></span> : null}
+            {g.card?.serial ? <span>serial <b>{g.card.serial}</b></span> : null}
+            {g.note && g.health !== 'healthy' ? <span>fault <b>{g.note}</b></span> : null}
+            {g.foreign ? <span>used by <b>{g.foreign}</b>, not ours</span> : null}
+          </section>
         </div>
       </div>
     </div>
   );
 }
 
-function Margin({ b, sim, coin, pays, currency, parked }: { b: Breakdown; sim: boolean; coin: string; pays: string; currency: string; parked: Breakdown | undefined }) {
+function Margin({ b, sim, coin, pays, parked }: { b: Breakdown; sim: boolean; coin: string; pays: string; parked: Breakdown | undefined }) {
+  const rate = useRate();
+  const currency = useStatus().data?.currency ?? '';
   const assumed = b.assumed_from ? `, assumed from the ${b.assumed_from}` : ', assumed';
   const source = (measured: boolean) => (sim ? '' : measured ? ', measured' : assumed);
   const parts: [string, number, string, string][] = [
@@ -119,15 +128,15 @@ function Margin({ b, sim, coin, pays, currency, parked }: { b: Breakdown; sim: b
   );
   return (
     <table className="mg">
-      <caption className="vh">Earnings, {currency} per hour</caption>
+      <caption className="vh">Earnings, {rate.unit}</caption>
       <tbody>
         {parts.map(([name, v, fill, text], i) => (
-          <tr key={name}><th scope="row">{name}</th><td className="num">{money(Math.abs(v), 4)}</td><td className="bar" aria-hidden="true">{v ? bar(spans[i][0], spans[i][1], fill, i === 2) : null}</td><td className="sec f">{text}</td></tr>
+          <tr key={name}><th scope="row">{name}</th><td className="num">{rate.figure(Math.abs(v), 4)}</td><td className="bar" aria-hidden="true">{v ? bar(spans[i][0], spans[i][1], fill, i === 2) : null}</td><td className="sec f">{text}</td></tr>
         ))}
         <tr className="net">
-          <th scope="row">= net after risk</th><td className="num">{money(b.net, 4)}</td>
+          <th scope="row">= net after risk</th><td className="num">{rate.figure(b.net, 4)}</td>
           <td className="bar" aria-hidden="true">{bar(Math.min(0, b.net), Math.max(0, b.net), b.net < 0 ? 'var(--ink-3)' : 'var(--net)')}</td>
-          <td className="sec f">{currency}/h{parked ? `; parked would ${parked.net <= 0 ? 'cost' : 'earn'} ${money(Math.abs(parked.net), 4)} ${currency}/h` : ''}</td>
+          <td className="sec f">{rate.unit}{parked ? `; parked would ${parked.net <= 0 ? 'cost' : 'earn'} ${rate.text(Math.abs(parked.net), 4)}` : ''}</td>
         </tr>
       </tbody>
     </table>
@@ -135,6 +144,7 @@ function Margin({ b, sim, coin, pays, currency, parked }: { b: Breakdown; sim: b
 }
 
 function Thresholds({ e }: { e: GpuExplanation }) {
+  const rate = useRate();
   const gross = e.parks_below_gross_micro_per_hour;
   const above = e.parks_above_energy_micro_per_kwh;
   if (gross < 0 && above < 0) return null;
@@ -145,9 +155,9 @@ function Thresholds({ e }: { e: GpuExplanation }) {
     <div className="fls">
       {gross >= 0 ? (
         <div className="fl">
-          <span className="sm sec">Revenue, {e.currency}/h</span>
-          <div className="trk" role="img" aria-label={`now ${money(e.now.gross, 4)}, parks below ${money(gross, 4)}`}><i style={{ left: 0, width: pct(gross, grossEnd) }} /><b style={{ left: pct(e.now.gross, grossEnd) }} /></div>
-          <span className="sm"><b>{money(e.now.gross, 4)}</b> <span className="mut">now</span> · parks below <b>{money(gross, 4)}</b></span>
+          <span className="sm sec">Revenue, {rate.unit}</span>
+          <div className="trk" role="img" aria-label={`now ${rate.figure(e.now.gross, 4)}, parks below ${rate.figure(gross, 4)}`}><i style={{ left: 0, width: pct(gross, grossEnd) }} /><b style={{ left: pct(e.now.gross, grossEnd) }} /></div>
+          <span className="sm"><b>{rate.figure(e.now.gross, 4)}</b> <span className="mut">now</span> · parks below <b>{rate.figure(gross, 4)}</b></span>
         </div>
       ) : null}
       {above >= 0 ? (
@@ -163,22 +173,23 @@ function Thresholds({ e }: { e: GpuExplanation }) {
 
 function Alternatives({ e }: { e: GpuExplanation }) {
   const use = useOf(e.gpu);
+  const rate = useRate();
   const name = (a: Alternative) => useText(parseUse(a.use, a.option, a.job));
   const rest = e.alternatives.filter((a) => a.vs_now !== 0 || name(a) !== useText({ ...use, purpose: undefined }));
   const key = (a: Alternative) => colourKey(parseUse(a.use, a.option, a.job), slot);
   return (
-    <Card title="Other uses" sub={`per device, at prices now, ${e.currency}/h`} file={'sluice-alternatives'}
+    <Card title="Other uses" sub={`per device, at prices now, ${rate.unit}`} file={'sluice-alternatives'}
       grid={() => ({ head: ['option', `net ${e.currency}/h`, 'vs now', 'code', 'obstacle', 'would win at'], rows: rest.map((a) => [name(a), money(a.money.net, 4), signed(a.vs_now, 4), a.reason.code, a.reason.text, a.would_win_at]) })}>
       <div className="scroll">
         <table className="rows alts">
           <thead><tr><th>Option</th><th className="num">Net after risk</th><th className="num">vs now</th><th>Reason</th><th>Would win at</th></tr></thead>
           <tbody>
-            <tr className="nowr"><td className="nw"><Swatch k={colourKey(use, slot)} /> <b>{useText(use)}</b></td><td className="num b">{money(e.now.net, 4)}</td><td className="num mut hide-s">–</td><td className="wide"><span className="badge ok">now</span> <Why reason={{ code: e.gpu.reason, text: e.gpu.reason_text, figures: [] }} /></td><td className="mut hide-s">–</td></tr>
+            <tr className="nowr"><td className="nw"><Swatch k={colourKey(use, slot)} /> <b>{useText(use)}</b></td><td className="num b">{rate.figure(e.now.net, 4)}</td><td className="num mut hide-s">–</td><td className="wide"><span className="badge ok">now</span> <Why reason={{ code: e.gpu.reason, text: e.gpu.reason_text, figures: [] }} /></td><td className="mut hide-s">–</td></tr>
             {rest.map((a, i) => (
               <tr key={i}>
                 <td className="nw"><Swatch k={key(a)} /> {a.job ? <Link to="/why/job/$id" params={{ id: a.job }}>{name(a)}</Link> : name(a)}</td>
-                <td className="num">{money(a.money.net, 4)}</td>
-                <td className="num">{signed(a.vs_now, 4)}</td>
+                <td className="num">{rate.figure(a.money.net, 4)}</td>
+                <td className="num">{a.vs_now > 0 ? '+' : ''}{rate.figure(a.vs_now, 4)}</td>
                 <td className="wide"><Why reason={a.reason} /></td>
                 <td className={a.would_win_at ? 'wide' : 'wide hide-s'}>{a.would_win_at ? <><span className="only-s mut">wins at </span>{trueMinus(a.would_win_at)}</> : <span className="mut">–</span>}</td>
               </tr>

@@ -6,6 +6,7 @@ import { bytes64 } from '../api/stream';
 import type { Status } from '../api/types';
 import { type Call, callsOf, windowText } from '../fmt/call';
 import { save } from '../fmt/csv';
+import { isShown } from '../fmt/features';
 import { scopeName } from '../fmt/group';
 import { count, power } from '../fmt/number';
 import { estimated, over } from '../fmt/power';
@@ -106,7 +107,8 @@ export function PastCalls({ site, status }: { site: string; status: Status }) {
   const from = dayOf(now - listedDays * DAY, 'UTC');
   const q = useCalls({ site, from, to: dayOf(now + DAY, 'UTC') }, may);
   const [shown, show] = useState(listedCalls);
-  if (!may) return null;
+  const offered = isShown(status, 'demand_response');
+  if (!may || (!offered && !q.data?.calls.length)) return null;
   const calls = q.data?.calls.slice().reverse();
   return (
     <Card title="Curtailments and proofs" sub={`the last ${listedDays} days, the newest first`} asks="calls" command={`sluice report calls --from ${from} --to ${dayOf(now, zoneOf(status.sites, site))}${site && ` --site ${quoted(site)}`}`}>

@@ -32,7 +32,7 @@ export function Caps({ data, scope, chosen }: { data: Power | undefined; scope: 
               <Load z={z} />
               {z.estimated_w > z.silent_w ? <div className="sm sec">{estimated(z)}</div> : null}
               {z.cap_by || z.silent_w ? (
-                <div className="sm sec">{[z.cap_by ? `lowered by ${z.cap_by}` : '', z.silent_w ? `${power(z.silent_w)} of it presumed: not heard` : ''].filter(Boolean).join(' · ')}</div>
+                <div className="sm sec">{[z.cap_by ? `lowered by ${z.cap_by}` : '', z.silent_w ? `${power(z.silent_w)} of it presumed for offline devices` : ''].filter(Boolean).join(' · ')}</div>
               ) : null}
             </li>
           ))}

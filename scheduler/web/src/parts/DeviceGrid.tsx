@@ -1,34 +1,43 @@
 import { type KeyboardEvent, useEffect, useRef, useState } from 'react';
-import { against, type Column, costly, doing, perHash, refused, type Row, weak } from '../fmt/devices';
-import { fixed, money, power } from '../fmt/number';
+import { against, type Column, costly, perHash, type Row } from '../fmt/devices';
+import { readingsOf } from '../fmt/health';
+import { money } from '../fmt/number';
+import type { RateFormat } from '../fmt/rate';
 import { colourKey, shortId, useOf } from '../fmt/use';
 import { Swatch } from '../theme/fills';
 import { slot } from '../theme/slots';
 import { usePhone } from './bits';
+import { useRate } from './cluster';
+import { Trouble, Value } from './Health';
 import { usePrinting } from './printing';
 
 /** So many rows fill about 50 sheets. */
 const printedRows = 2000;
 
 const heads: { name: Column; label: string; num?: boolean; title?: string }[] = [
-  { name: 'place', label: 'Place' }, { name: 'device', label: 'Device' }, { name: 'model', label: 'Model' }, { name: 'use', label: 'Use' },
-  { name: 'efficiency', label: 'Efficiency', num: true, title: 'Joules for its work, against its profile' }, { name: 'earns', label: 'Revenue', num: true, title: 'Revenue and cost of a kilowatt-hour' },
-  { name: 'net', label: 'Net', num: true }, { name: 'temperature', label: '°C', num: true }, { name: 'shares', label: 'Shares', num: true, title: 'Accepted, and how many of a hundred were refused' },
-  { name: 'watts', label: 'Power', num: true, title: 'At the meter' }, { name: 'loss', label: 'Missed', num: true, title: 'The revenue that its trouble costs in an hour' }, { name: 'trouble', label: 'Trouble' },
+  { name: 'device', label: 'Device' }, { name: 'place', label: 'Place' }, { name: 'use', label: 'Use and pool' },
+  { name: 'hashrate', label: 'Hashrate', num: true }, { name: 'temperature', label: 'Temp.', num: true }, { name: 'fan', label: 'Fan', num: true },
+  { name: 'watts', label: 'Power', num: true, title: 'At the meter' }, { name: 'shares', label: 'Shares', num: true, title: 'Accepted, and the part that was rejected' },
+  { name: 'trouble', label: 'Trouble' }, { name: 'net', label: 'Net', num: true },
+  { name: 'efficiency', label: 'Efficiency', num: true, title: 'Joules for its work, against its profile' },
+  { name: 'earns', label: 'Revenue', num: true, title: 'Revenue and cost of a kilowatt-hour' },
 ];
 
 interface Props {
   rows: Row[]; chosen: ReadonlySet<string>; onChoose: (to: ReadonlySet<string>) => void; onOpen: (id: string) => void; sort: Column; down: boolean; onSort: (by: Column) => void; currency: string;
   /** Whether there are devices that the choice leaves out. */
   any: boolean;
+  /** Whether the devices stand at different places. */
+  places: boolean;
 }
 
 /**
  * DeviceGrid draws only the rows in view, so that ten thousand are as quick as ten. Arrows
  * move, Space chooses, Shift takes those between, Enter opens.
  */
-export function DeviceGrid({ rows, chosen, onChoose, onOpen, sort, down, onSort, currency, any }: Props) {
-  const high = usePhone() ? 100 : 46;
+export function DeviceGrid({ rows, chosen, onChoose, onOpen, sort, down, onSort, currency, any, places }: Props) {
+  const high = usePhone() ? 72 : 46;
+  const rate = useRate();
   const box = useRef<HTMLDivElement>(null);
   const empty = rows.length === 0;
   const [top, setTop] = useState(0);
@@ -79,47 +88,57 @@ export function DeviceGrid({ rows, chosen, onChoose, onOpen, sort, down, onSort,
   const arrow = (name: Column) => <i aria-hidden="true">{sort === name ? (down ? '↓' : '↑') : ''}</i>;
   if (empty) return <p className="note">{any ? 'No device fits.' : 'No device has joined yet.'}</p>;
   return (
-    <div ref={box} className="grid" role="grid" aria-label="Devices. Arrows move, Space chooses, Enter opens a device" aria-rowcount={rows.length + 1} aria-multiselectable="true" tabIndex={0}
+    <div ref={box} className={places ? 'grid places' : 'grid'} role="grid" aria-label="Devices. Arrows move, Space chooses, Enter opens a device" aria-rowcount={rows.length + 1} aria-multiselectable="true" tabIndex={0}
       aria-activedescendant={`device-${now}`} onKeyDown={onKey} onScroll={(e) => setTop(e.currentTarget.scrollTop)}>
       {printing && last < rows.length ? <p className="note">{last} of {rows.length} devices are printed; the CSV has all.</p> : null}
       <div className="heads" role="row" aria-rowindex={1}>
         <span role="columnheader"><span className="vh">Chosen</span></span>
-        {heads.map((h) => (
+        {heads.filter((h) => places || h.name !== 'place').map((h) => (
           <span key={h.name} role="columnheader" aria-sort={sort !== h.name ? 'none' : down ? 'descending' : 'ascending'} className={h.num ? 'num' : undefined}>
-            <button type="button" title={h.title} onClick={() => onSort(h.name)}>{h.num ? arrow(h.name) : null}{h.label}{h.name === 'net' || h.name === 'loss' ? ` ${currency}/h` : h.name === 'earns' ? ` ${currency}/kWh` : ''}{h.num ? null : arrow(h.name)}</button>
+            <button type="button" title={h.title} onClick={() => onSort(h.name)}>{h.num ? arrow(h.name) : null}{h.label}{h.name === 'net' ? ` ${rate.unit}` : h.name === 'earns' ? ` ${currency}/kWh` : ''}{h.num ? null : arrow(h.name)}</button>
           </span>
         ))}
       </div>
       <div role="rowgroup" style={{ height: rows.length * high, position: 'relative' }}>
         {rows.slice(first, last).map((r, n) => (
-          <Line key={r.g.id} r={r} i={first + n} y={(first + n) * high} high={high} on={chosen.has(r.g.id)} at={first + n === now} choose={choose} open={onOpen} currency={currency} />
+          <Line key={r.g.id} r={r} i={first + n} y={(first + n) * high} high={high} on={chosen.has(r.g.id)} at={first + n === now} choose={choose} open={onOpen} rate={rate} places={places} />
         ))}
       </div>
     </div>
   );
 }
 
-interface LineProps { r: Row; i: number; y: number; high: number; on: boolean; at: boolean; choose: (i: number, many: boolean) => void; open: (id: string) => void; currency: string }
+interface LineProps {
+  r: Row; i: number; y: number; high: number; on: boolean; at: boolean; choose: (i: number, many: boolean) => void; open: (id: string) => void;
+  rate: RateFormat; places: boolean;
+}
 
-function Line({ r, i, y, high, on, at, choose, open, currency }: LineProps) {
+const figures = ['hashrate', 'temperature', 'fan', 'watts', 'shares'] as const;
+
+function Line({ r, i, y, high, on, at, choose, open, rate, places }: LineProps) {
   const { g } = r;
-  const lost = refused(g);
-  const draw = g.use === 'unknown' || g.watts < 0 ? 'not known' : power(g.watts);
+  const readings = readingsOf(g);
+  const earning = !Number.isNaN(r.earns);
   return (
     <div id={`device-${i}`} role="row" aria-rowindex={i + 2} aria-selected={on} className={'line' + (on ? ' on' : '') + (at ? ' at' : '')} style={{ transform: `translateY(${y}px)`, height: high }} onClick={(e) => choose(i, e.shiftKey)}>
       <span role="gridcell" className="tick" aria-hidden="true">{on ? '✓' : ''}</span>
-      <span role="gridcell"><b>{r.place}</b><small>{r.place === g.site ? '' : g.site}</small></span>
-      <span role="gridcell"><button type="button" tabIndex={-1} className="name" onClick={(e) => { e.stopPropagation(); open(g.id); }}>{shortId(g.id)}</button><small className="mono" title={g.mac}>{[g.address, g.mac].filter(Boolean).join(' · ')}</small></span>
-      <span role="gridcell">{g.model}<small>{g.owner && `of ${g.owner}, `}{g.sim ? 'simulated' : g.kind === 'asic' ? 'ASIC' : 'GPU'}</small></span>
-      <span role="gridcell"><span><Swatch k={colourKey(useOf(g), slot)} /> {r.use}</span><small>{doing(g)}</small></span>
-      <span role="gridcell" className="num">{perHash(r.joules)}<small className={weak(r) ? 'bad' : undefined}>{Number.isNaN(r.joules) ? '' : against(r.ratio)}</small></span>
-      <span role="gridcell" className="num">{Number.isNaN(r.earns) ? '–' : <>{money(r.earns, 3)}<span className="only-s mut"> {currency}/kWh</span></>}<small className={costly(r) ? 'bad' : undefined}>{Number.isNaN(r.earns) ? '' : Number.isNaN(r.pays) ? 'price not known' : `costs ${money(r.pays, 3)}`}</small></span>
-      <span role="gridcell" className="num">{money(g.money_per_hour.net, 3)}</span>
-      <span role="gridcell" className={g.hot ? 'num bad' : 'num'}>{g.temperature_milli_c > 0 ? fixed(g.temperature_milli_c, 1000, 0) : '–'}<small className="only-s"> °C, {draw}</small></span>
-      <span role="gridcell" className="num hide-s">{g.shares_accepted < 0 ? '–' : fixed(g.shares_accepted, 1, 0)}<small>{Number.isNaN(lost) ? '' : `${fixed(lost * 100, 1, 1)} % refused`}</small></span>
-      <span role="gridcell" className="num hide-s">{draw}<small>{g.watts_estimated && g.use !== 'unknown' ? 'estimated' : ''}</small></span>
-      <span role="gridcell" className={'num hide-s' + (g.loss_per_hour > 0 ? ' neg' : '')}>{g.loss_per_hour > 0 ? money(g.loss_per_hour, 3) : '–'}</span>
-      <span role="gridcell" className="ill" title={r.trouble}>{r.trouble || <span className="mut hide-s">–</span>}{g.loss_per_hour > 0 ? <small className="bad only-s">loses {money(g.loss_per_hour, 3)} {currency}/h</small> : null}</span>
+      <span role="gridcell" className="device">
+        <button type="button" tabIndex={-1} className="name" onClick={(e) => { e.stopPropagation(); open(g.id); }}>{shortId(g.id)}</button> <span className="sec">{g.model}</span>
+        <small title={g.mac}>{[g.owner && `of ${g.owner}`, g.sim && 'simulated', g.address, g.mac].filter(Boolean).join(' · ')}</small>
+      </span>
+      {places ? <span role="gridcell" className="hide-s">{r.place}<small>{r.place === g.site ? '' : g.site}</small></span> : null}
+      <span role="gridcell" className={r.trouble ? 'use hide-s' : 'use'}>
+        <span><Swatch k={colourKey(useOf(g), slot)} /> {r.use}</span>
+        <small>{g.pool ? <Value of={readings.pool} /> : null}{g.pool && g.account ? ' · ' : ''}{g.account}</small>
+      </span>
+      {figures.map((name) => <span key={name} role="gridcell" className={'num ' + name}><Value of={readings[name]} /><small>{readings[name].detail}</small></span>)}
+      <span role="gridcell" className={r.trouble ? 'ill' : 'ill hide-s'} title={r.trouble}>{r.trouble ? <Trouble of={g} /> : <span className="mut">–</span>}</span>
+      <span role="gridcell" className="num hide-s">{rate.figure(g.money_per_hour.net, 3)}<small className="bad">{g.loss_per_hour > 0 ? `${rate.figure(g.loss_per_hour, 3)} missed` : ''}</small></span>
+      <span role="gridcell" className="num hide-s">{perHash(r.joules)}<small>{Number.isNaN(r.ratio) ? '' : against(r.ratio)}</small></span>
+      <span role="gridcell" className="num hide-s">
+        {earning ? money(r.earns, 3) : '–'}
+        <small className={costly(r) ? 'bad' : undefined}>{!earning ? '' : Number.isNaN(r.pays) ? 'price not known' : `costs ${money(r.pays, 3)}`}</small>
+      </span>
     </div>
   );
 }

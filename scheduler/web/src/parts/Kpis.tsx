@@ -9,6 +9,7 @@ import { ofDevices } from '../fmt/target';
 import { range, span } from '../fmt/time';
 import { devices as devicesText } from '../fmt/undo';
 import { HOUR } from '../fmt/view';
+import { useRate, useShown } from './cluster';
 import { useAwaited } from './known';
 import { type Earlier, hourBefore } from './MoneyCard';
 
@@ -22,7 +23,9 @@ export function Kpis({ status: s, rows, earns, scope, history, earlier, power, c
   const now = sum(rows);
   const grid = earns.grid_micro_per_hour;
   const hosting = earns.hosting_micro_per_hour;
-  const per = `${s.currency}/h`;
+  const rate = useRate();
+  const per = rate.unit;
+  const shown = useShown();
   const largest = Math.max(Math.abs(earns.revenue_micro_per_hour), Math.abs(earns.net_micro_per_hour));
   const d = largest < 1e6 ? 3 : digitsOfRate(largest);
   const actual = now.trainable ? Math.round((now.trains / now.trainable) * 1e6) : 0;
@@ -34,13 +37,13 @@ export function Kpis({ status: s, rows, earns, scope, history, earlier, power, c
   const awaited = useAwaited('power');
   const tick = target && target.min_ppm >= 0 ? target.min_ppm : -1;
   const then = earlier && hourBefore(earlier, s.market_ms);
-  const was = (of: (p: MoneyPoint) => number, show = (micro: number) => money(micro, d)) =>
+  const was = (of: (p: MoneyPoint) => number, show = (micro: number) => rate.figure(micro, d)) =>
     (earlier ? <div className="s was">{range(earlier.shift)} before: {then ? show((of(then) * HOUR) / then.millis) : 'not booked'}</div> : null);
   return (
     <section className="kpis lead" aria-label={`${scope || 'All sites'} now`}>
       <div className="kpi">
         <div className="l">Net now {s.sim ? <span className="mut">simulated</span> : null}</div>
-        <div className="v">{money(earns.net_micro_per_hour, d)}<span className="u">{per}</span></div>
+        <div className="v">{rate.figure(earns.net_micro_per_hour, d)}<span className="u">{per}</span></div>
         {history ? <Spark history={history} /> : null}
         <div className="s">{history?.points.length ? <Booked history={history} currency={s.currency} /> : devicesText(now.devices)}</div>
         <div className="s mut">Revenue less the cost of power{earns.peak_charges_micro_per_hour ? ', with demand charges and fees' : ''}.</div>
@@ -51,32 +54,34 @@ export function Kpis({ status: s, rows, earns, scope, history, earlier, power, c
       {children}
       <div className="kpi">
         <div className="l">Revenue</div>
-        <div className="v">{money(earns.revenue_micro_per_hour, d)}<span className="u">{per}</span></div>
+        <div className="v">{rate.figure(earns.revenue_micro_per_hour, d)}<span className="u">{per}</span></div>
         <div className="s">
-          mining {money(earns.mining_micro_per_hour, d)} · AI jobs {money(earns.jobs_micro_per_hour, d)}
-          {hosting ? ` · hosting ${money(hosting, d)}` : ''}{grid ? ` · grid ${money(grid, d)}` : ''}
+          mining {rate.figure(earns.mining_micro_per_hour, d)}{shown('jobs') ? ` · AI jobs ${rate.figure(earns.jobs_micro_per_hour, d)}` : ''}
+          {hosting ? ` · hosting ${rate.figure(hosting, d)}` : ''}{grid ? ` · grid ${rate.figure(grid, d)}` : ''}
         </div>
         {was((p) => p.revenue)}
       </div>
       <div className="kpi">
         <div className="l">Energy</div>
-        <div className="v">{money(-earns.energy_micro_per_hour, d)}<span className="u">{per}</span></div>
+        <div className="v">{rate.figure(-earns.energy_micro_per_hour, d)}<span className="u">{per}</span></div>
         <div className="s">{prices(s, rows)}</div>
         {was((p) => -p.energy)}
       </div>
-      <div className="kpi">
-        <div className="l">AI share · <Link className="lnk" to="/targets">Targets</Link></div>
-        <div className="v">{now.trainable ? fixed(actual, 1e4, 1) : '–'}{now.trainable ? <span className="u">%</span> : null}</div>
-        {now.trainable ? (
-          <>
-            <div className="meter" role="img" aria-label={tick >= 0 ? `${share(actual)} actual, at least ${share(tick)} wanted` : `${share(actual)} actual`}>
-              <i style={{ width: `${actual / 1e4}%`, background: 'var(--u-train)' }} />
-              {tick >= 0 ? <em style={{ left: `calc(${tick / 1e4}% - 1px)` }} /> : null}
-            </div>
-            <div className="s" title="GPUs that are broken, silent or parked by a person do not count.">{count(now.trains)} of {count(now.trainable)} GPUs run jobs{target ? ` · ${bounds(target.min_ppm, target.max_ppm)}` : ''}</div>
-          </>
-        ) : <div className="s">no GPU can take a job</div>}
-      </div>
+      {shown('jobs') ? (
+        <div className="kpi">
+          <div className="l">AI share{shown('targets') ? <> · <Link className="lnk" to="/targets">Targets</Link></> : null}</div>
+          <div className="v">{now.trainable ? fixed(actual, 1e4, 1) : '–'}{now.trainable ? <span className="u">%</span> : null}</div>
+          {now.trainable ? (
+            <>
+              <div className="meter" role="img" aria-label={tick >= 0 ? `${share(actual)} actual, at least ${share(tick)} wanted` : `${share(actual)} actual`}>
+                <i style={{ width: `${actual / 1e4}%`, background: 'var(--u-train)' }} />
+                {tick >= 0 ? <em style={{ left: `calc(${tick / 1e4}% - 1px)` }} /> : null}
+              </div>
+              <div className="s" title="GPUs that are broken, offline or parked by a person do not count.">{count(now.trains)} of {count(now.trainable)} GPUs run jobs{target ? ` · ${bounds(target.min_ppm, target.max_ppm)}` : ''}</div>
+            </>
+          ) : <div className="s">no GPU can take a job</div>}
+        </div>
+      ) : null}
       <div className="kpi">
         <div className="l">Power at the meter</div>
         <div className="v">{w}<span className="u">{wu}</span></div>
@@ -94,13 +99,14 @@ export function Kpis({ status: s, rows, earns, scope, history, earlier, power, c
 
 function GainTile({ status: s, history, whole, digits }: { status: Status; history: Money | undefined; whole: boolean; digits: number }) {
   const rate = s.gain_micro_per_hour;
+  const format = useRate();
   const gain = history?.totals.compared_ms ? history.totals : undefined;
   return (
     <div className="kpi">
       <div className="l">Gain over the baseline {whole ? null : <span className="mut">all sites</span>}</div>
-      <div className={rate !== null && rate > 0 ? 'v gain' : 'v'}>{rate === null ? '–' : <>{signed(rate, digits)}<span className="u">{s.currency}/h</span></>}</div>
+      <div className={rate !== null && rate > 0 ? 'v gain' : 'v'}>{rate === null ? '–' : <>{signed(rate * format.hours, format.hours > 1 ? 2 : digits)}<span className="u">{format.unit}</span></>}</div>
       {gain ? <div className="s"><b>{signed(gain.gain_micro, digitsOfBooks(gain.gain_micro))} {s.currency}</b> in {lengthOf(gain.compared_ms)}{gainPercent(gain)}</div> : null}
-      <div className="s mut">{rate === null ? 'The gain appears once GPUs are measured, in a fully upgraded cluster.' : baseline}</div>
+      <div className="s mut">{rate === null ? 'The gain appears after the first decision, in a fully upgraded cluster.' : baseline}</div>
     </div>
   );
 }

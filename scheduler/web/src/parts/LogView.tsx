@@ -61,7 +61,7 @@ function useLog(id: string, attempt: number, nodes: string[], begun: boolean, ov
   return { lines, size, cut, error, ended, read };
 }
 
-const Row = memo(function Row({ line }: { line: Line }) {
+export const LogLine = memo(function LogLine({ line }: { line: Line }) {
   return <div className="ln">{line.spans.map((s, i) => (s.style ? <span key={i} className={s.style}>{s.text}</span> : s.text))}</div>;
 });
 
@@ -118,7 +118,7 @@ export function LogView({ id, attempts }: { id: string; attempts: Attempt[] }) {
       {found?.matches ? <LogMatches lines={found.lines} find={find} at={at} />
         : empty ? (log.error ? null : !log.read && !log.size ? <Loading /> : <p className="note">{log.ended ? 'The job wrote nothing.' : 'The job has written nothing so far.'}</p>) : (
         <pre className="log" ref={box} tabIndex={0} onScroll={(e) => { const b = e.currentTarget; stuck.current = b.scrollTop + b.clientHeight > b.scrollHeight - 24; }}>
-          {shown.map((l) => <Row key={l.n} line={l} />)}
+          {shown.map((l) => <LogLine key={l.n} line={l} />)}
         </pre>
       )}
       <div className="rec">{!matches && (shown[0]?.n ?? 1) > 1 ? <span>lines before {count(shown[0].n)} are in the file</span> : null}<span className="grow" /><code>sluice job logs {id}{node && ` --node ${node}`} -f</code></div>

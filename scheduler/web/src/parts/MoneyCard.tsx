@@ -7,6 +7,7 @@ import { fixed, money, signed } from '../fmt/number';
 import { clock, range, stamp } from '../fmt/time';
 import type { Zoom } from './address';
 import { Card, Fail } from './bits';
+import { useRate } from './cluster';
 import { Loading } from './known';
 
 /** Earlier is the period before: the hours of the accounts, and the length of a period. */
@@ -45,26 +46,27 @@ function startOfFirst(p: MoneyPoint, now: number): number {
 
 /** MoneyCard is about a site or a hall, or without a `place` about the cluster and its gain. */
 export function MoneyCard({ place, history, earlier, error, status, zone, zoom }: { place: string; history: Money | undefined; earlier: Earlier | undefined; error: unknown; status: Status; zone: string; zoom: Zoom }) {
-  const per = `${status.currency}/h`;
+  const { unit: per, hours } = useRate();
+  const rateOf = useCallback((p: MoneyPoint, micro: number) => perHour(p, micro * hours), [hours]);
   const points = useMemo(() => (history?.points ?? []).filter((p) => p.millis > 0), [history]);
   const began = points.length ? startOfFirst(points[0], status.market_ms) : 0;
   const xs = useMemo(() => points.map((p) => Math.max(p.at_ms, began)), [points, began]);
   const startOf = (p: MoneyPoint) => Math.max(p.at_ms, began);
-  const of = useCallback((key: 'net' | 'revenue') => points.map((p) => perHour(p, p[key])), [points]);
+  const of = useCallback((key: 'net' | 'revenue') => points.map((p) => rateOf(p, p[key])), [points, rateOf]);
   const net = useMemo<Series[]>(() => [
     { label: 'Sluice net', values: of('net'), colour: '--net', width: 2.2, bold: true },
-    ...(place ? [] : [{ label: 'baseline', values: points.map((p) => { const other = baselineOf(p); return other === null ? null : perHour(p, other); }), colour: '--ink-3' }]),
-    ...(earlier ? [{ label: 'net before', values: points.map((p) => { const b = hourBefore(earlier, p.at_ms); return b ? perHour(b, b.net) : null; }), colour: '--net', dash: [4, 3] }] : []),
-  ], [of, earlier, points, place]);
+    ...(place ? [] : [{ label: 'baseline', values: points.map((p) => { const other = baselineOf(p); return other === null ? null : rateOf(p, other); }), colour: '--ink-3' }]),
+    ...(earlier ? [{ label: 'net before', values: points.map((p) => { const b = hourBefore(earlier, p.at_ms); return b ? rateOf(b, b.net) : null; }), colour: '--net', dash: [4, 3] }] : []),
+  ], [of, earlier, points, place, rateOf]);
   const flows = useMemo<Series[]>(() => [
     { label: 'revenue', values: of('revenue'), colour: '--ink' },
-    { label: 'power cost', values: points.map((p) => perHour(p, -powerCost(p))), colour: '--ink-3', dash: [4, 3] },
-  ], [of, points]);
+    { label: 'power cost', values: points.map((p) => rateOf(p, -powerCost(p))), colour: '--ink-3', dash: [4, 3] },
+  ], [of, points, rateOf]);
   const last = points[points.length - 1];
   const end = last ? startOf(last) + last.millis : 0;
-  const digits = points.some((p) => Math.abs(p.net) >= 10e6) ? 1 : points.some((p) => Math.abs(p.net) >= 1e6) ? 2 : 3;
+  const digits = points.some((p) => Math.abs(p.net) >= 10e6) ? 1 : points.some((p) => Math.abs(p.net) >= 1e6) || hours > 1 ? 2 : 3;
   const span = (p: MoneyPoint) => `${clock(startOf(p), zone)} to ${clock(startOf(p) + p.millis, zone)}`;
-  const rate = (p: MoneyPoint, v: number) => money((perHour(p, v) ?? 0) * 1e6, digits);
+  const rate = (p: MoneyPoint, v: number) => money((rateOf(p, v) ?? 0) * 1e6, digits);
   const rules = (p: MoneyPoint) => {
     const other = baselineOf(p);
     return other === null ? '' : `; baseline ${rate(p, other)}`;
@@ -82,14 +84,14 @@ export function MoneyCard({ place, history, earlier, error, status, zone, zoom }
     ]),
   });
   return (
-    <Card title="Money per hour" sub={t && points.length ? `${place || 'whole cluster'}, ${money(t.net, whole)} ${status.currency} net in ${range(booked)}${without(t)}${reckoned(t)}${gain}` : place || 'whole cluster'} grid={history ? grid : undefined} file="sluice-money" asks={place ? 'books' : 'money'}>
+    <Card title={hours > 1 ? 'Money per day' : 'Money per hour'} sub={t && points.length ? `${place || 'whole cluster'}, ${money(t.net, whole)} ${status.currency} net in ${range(booked)}${without(t)}${reckoned(t)}${gain}` : place || 'whole cluster'} grid={history ? grid : undefined} file="sluice-money" asks={place ? 'books' : 'money'}>
       {error && !history ? <div className="pad"><Fail error={error} /></div> : !history ? <Loading /> : points.length === 0 ? <p className="note">{place ? 'The books have no finished hour in this time.' : 'The books have nothing for this time.'}</p> : (
         <>
           <LineChart xs={xs} series={net} to={end} zone={zone} zoom={zoom} unit={`net, ${per}${place ? '' : ', against the baseline'}`} height={170} digits={digits}
-            label={`Net per market hour, ${rate(last, last.net)} ${per} in the latest${rules(last)}.`}
+            label={`Net, ${rate(last, last.net)} ${per} in the latest${rules(last)}.`}
             read={(i) => `${span(points[i])}: net ${rate(points[i], points[i].net)} ${per}${rules(points[i])}`} />
           <LineChart xs={xs} series={flows} to={end} zone={zone} zoom={zoom} unit={`revenue and power cost, ${per}`} height={120} digits={digits}
-            label={`Revenue and power cost per market hour, ${rate(last, last.revenue)} and ${rate(last, -powerCost(last))} ${per} in the latest.`}
+            label={`Revenue and power cost, ${rate(last, last.revenue)} and ${rate(last, -powerCost(last))} ${per} in the latest.`}
             read={(i) => `${span(points[i])}: revenue ${rate(points[i], points[i].revenue)} (AI jobs ${rate(points[i], points[i].training_revenue)}), power cost ${rate(points[i], -powerCost(points[i]))} ${per}`} />
         </>
       )}

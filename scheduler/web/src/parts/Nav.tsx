@@ -1,6 +1,7 @@
 import { Link, Navigate, useLocation } from '@tanstack/react-router';
 import { useCaller, useIncidents, useOwnsMachines } from '../api/queries';
 import { isAt, type Page, sectionAt, sections, tenantPages } from '../fmt/pages';
+import { useShown } from './cluster';
 import { Loading } from './known';
 
 function Entry({ name, page, current, counts }: { name: string; page: Page; current: boolean; counts: boolean }) {
@@ -25,7 +26,9 @@ export function Sections({ signedIn }: { signedIn: boolean }) {
 export function Pages() {
   const { pathname } = useLocation();
   const may = useCaller().data?.may;
-  const pages = sectionAt(pathname)?.pages.filter((page) => !page.needs || may?.includes(page.needs)) ?? [];
+  const shown = useShown();
+  const isListed = (page: Page) => (!page.needs || may?.includes(page.needs)) && (!page.feature || shown(page.feature) || isAt(page, pathname));
+  const pages = sectionAt(pathname)?.pages.filter(isListed) ?? [];
   if (pages.length < 2) return null;
   return (
     <nav className="nav" aria-label="Pages">

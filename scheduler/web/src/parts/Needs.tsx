@@ -2,15 +2,18 @@ import { Link } from '@tanstack/react-router';
 import { useIncidents, useProposals } from '../api/queries';
 import type { Incident } from '../api/types';
 import { sorts, word } from '../fmt/incident';
-import { cents, count } from '../fmt/number';
+import { count } from '../fmt/number';
+import { smallRate } from '../fmt/rate';
 import { State } from './bits';
+import { useRate } from './cluster';
 import { IncidentWhat } from './IncidentWhat';
 import { useOld, Well } from './known';
 
 const shownKinds = 3;
 
 /** Needs is the tile that says what needs a person: the worst incident of each kind, and changes that wait for approval. */
-export function Needs({ list, elsewhere, currency }: { list: Incident[] | undefined; elsewhere: number; currency: string }) {
+export function Needs({ list, elsewhere }: { list: Incident[] | undefined; elsewhere: number }) {
+  const rate = useRate();
   const old = useOld('incidents');
   const approvals = useProposals().data?.proposals.filter((p) => p.may_approve).length ?? 0;
   const kinds = sorts(list ?? []);
@@ -19,7 +22,7 @@ export function Needs({ list, elsewhere, currency }: { list: Incident[] | undefi
     <div className="kpi needs" role="group" aria-label="Needs a person">
       <div className="l">Needs a person</div>
       {!list || (old && !list.length) ? <div className="v">–</div>
-        : list.length ? <div className={list[0].severity === 'critical' ? 'v grave' : 'v'}><Link to="/incidents">{count(list.length)} {list.length === 1 ? 'incident' : 'incidents'}</Link>{cost && !elsewhere ? <span className="u">{cents(cost)} {currency}/h lost</span> : null}</div>
+        : list.length ? <div className={list[0].severity === 'critical' ? 'v grave' : 'v'}><Link to="/incidents">{count(list.length)} {list.length === 1 ? 'incident' : 'incidents'}</Link>{cost && !elsewhere ? <span className="u">{smallRate(rate, cost)} {rate.unit} lost</span> : null}</div>
         : <div className="v">{approvals ? <Link to="/changes">{count(approvals)} {approvals === 1 ? 'approval' : 'approvals'}</Link> : 'Nothing'}</div>}
       <ul className="s" aria-live="polite">
         {!list ? <li>{old ? 'The incidents are not known.' : 'Asking the server…'}</li> : null}

@@ -2,6 +2,7 @@ import { useMemo } from 'react';
 import type { FleetPast, Power, Status } from '../api/types';
 import { LineChart, type Series } from '../charts/LineChart';
 import type { Grid } from '../fmt/csv';
+import { isShown } from '../fmt/features';
 import { fixed } from '../fmt/number';
 import { capAt } from '../fmt/power';
 import { ofDevices } from '../fmt/target';
@@ -50,13 +51,16 @@ export function ShareCard({ past, late, error, power, status: s, scope, zone, zo
     ]),
   });
   const digits = data && Math.max(...data.kw, 0) < 100 ? 2 : 0;
+  const jobs = isShown(s, 'jobs');
   return (
-    <Card title="AI share and power" sub="as booked; caps as they stood" grid={data ? grid : undefined} file="sluice-share-power" asks="past">
+    <Card title={jobs ? 'AI share and power' : 'Power'} sub="as booked; caps as they stood" grid={data ? grid : undefined} file="sluice-share-power" asks="past">
       {!data ? (error ? <div className="pad"><Fail error={error} /></div> : past && !late ? <p className="note">The record is still empty.</p> : <Loading />) : (
         <>
-          <LineChart xs={data.xs} series={shares} to={data.to} zone={zone} zoom={zoom} unit="% of healthy GPUs that run jobs" height={150} digits={1}
-            label={`Share of GPUs that run jobs, now ${fixed(data.actual[data.last] ?? 0, 1, 1)} %${target ? '. ' + target.text : '.'}`}
-            read={(i) => `${clock(data.xs[i], zone)}: ${data.actual[i] === null ? 'no GPU can take a job' : `${fixed(data.actual[i], 1, 1)} % of the healthy GPUs run jobs`}`} />
+          {jobs ? (
+            <LineChart xs={data.xs} series={shares} to={data.to} zone={zone} zoom={zoom} unit="% of healthy GPUs that run jobs" height={150} digits={1}
+              label={`Share of GPUs that run jobs, now ${fixed(data.actual[data.last] ?? 0, 1, 1)} %${target ? '. ' + target.text : '.'}`}
+              read={(i) => `${clock(data.xs[i], zone)}: ${data.actual[i] === null ? 'no GPU can take a job' : `${fixed(data.actual[i], 1, 1)} % of the healthy GPUs run jobs`}`} />
+          ) : null}
           <LineChart xs={data.xs} series={powers} to={data.to} zone={zone} zoom={zoom} unit="kW at the meter" height={120} digits={digits}
             label={`Power at the meter, now ${fixed(data.kw[data.last], 1, digits)} kW${cap !== null ? ` of ${fixed(cap / 1000, 1, 1)} kW` : ''}.`}
             read={(i) => `${clock(data.xs[i], zone)}: ${fixed(data.kw[i], 1, digits)} kW${caps[i] == null ? '' : ` of ${fixed(caps[i] / 1000, 1, digits)} kW`}`} />

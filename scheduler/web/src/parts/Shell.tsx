@@ -1,13 +1,13 @@
-import { useEffect, useState, type FormEvent } from 'react';
-import { ActionIcon, Button, PasswordInput, useMantineColorScheme } from '@mantine/core';
+import { useEffect } from 'react';
+import { ActionIcon, Button, useMantineColorScheme } from '@mantine/core';
 import { Link, Outlet, useLocation, useMatches } from '@tanstack/react-router';
 import { api, ApiError, base } from '../api/client';
 import { useSilence, useStateAge } from '../api/contact';
 import { tell } from '../api/done';
 import { clearDrafts } from '../api/drafts';
 import { useLive, type Link as LiveLink } from '../api/live';
-import { client, useCaller, useProbe, useProvider } from '../api/queries';
-import { setToken, token } from '../api/token';
+import { client, useCaller, useProbe } from '../api/queries';
+import { setToken } from '../api/token';
 import type { Status } from '../api/types';
 import { guideAt, isAt, showsMining, tenantPages, titleAt } from '../fmt/pages';
 import { span } from '../fmt/time';
@@ -21,6 +21,7 @@ import { Result } from './Layer';
 import { Sections, TenantHome, TenantPages } from './Nav';
 import { ActionDialog } from './NextSteps';
 import { PrintMarks } from './PrintMarks';
+import { SignIn } from './SignIn';
 import { ViewBar } from './ViewBar';
 
 /** Shell is what every page has: bar, sign-in, patterns, live link. */
@@ -29,7 +30,9 @@ export function Shell() {
   const silentSince = useSilence();
   const stateAge = useStateAge();
   const route = useMatches({ select: (all) => all.at(-1)?.routeId ?? '' });
-  const refused = status.error instanceof ApiError && status.error.status === 401;
+  const code = status.error instanceof ApiError ? status.error.status : 0;
+  const denied = code === 403; // The token is valid, but its person has no role.
+  const refused = code === 401 || denied;
   const link = useLive(client, status.isSuccess);
   const { pathname } = useLocation();
   const caller = useCaller().data;
@@ -51,7 +54,7 @@ export function Shell() {
         <Link className="brand" to="/"><Mark />Sluice</Link>
         {!tenants.length ? <Sections signedIn={status.data !== undefined} /> : <TenantPages />}
         <span className="grow" />
-        {refused ? status.data && <span className="fresh" role="status">login expired</span>
+        {refused ? status.data && <span className="fresh" role="status">{denied ? 'no access' : 'login expired'}</span>
           : tenants.length ? <span className="fresh">tenant {tenants.join(', ')}</span> : status.data ? <Fresh s={status.data} link={status.isError || silentSince ? 'lost' : link} /> : null}
         {status.data && !refused ? <Find /> : null}
         <a className="guide lnk" href={`${base}manual/${guideAt(pathname)}`} target="_blank" title="This page in the manual">Guide</a>
@@ -62,7 +65,7 @@ export function Shell() {
       {status.data ? <PrintMarks simulated={status.data.sim} mining={showsMining(pathname)} late={late(status.data, link, stateAge)} /> : null}
       {status.data && !refused && !tenants.length ? <><Calls status={status.data} /><ViewBar page={route} /></> : null}
       <main key={status.data ? 'known' : 'asking'} id="main" className="page" tabIndex={-1}>
-        {refused ? <SignIn error={status.error!} /> : status.isError && !status.data ? <div className="main"><Fail error={status.error} /></div> : !open(pathname) ? <TenantHome /> : status.data && open(drawn) ? <Outlet /> : <Loading />}
+        {refused ? <SignIn error={status.error!} denied={denied} /> : status.isError && !status.data ? <div className="main"><Fail error={status.error} /></div> : !open(pathname) ? <TenantHome /> : status.data && open(drawn) ? <Outlet /> : <Loading />}
       </main>
       <ActionDialog />
       <Result />
@@ -94,7 +97,7 @@ function Fresh({ s, link }: { s: Status; link: LiveLink | 'lost' }) {
   const details = useDetails();
   const oldest = s.quotes.length ? Math.max(...s.quotes.map((q) => q.age_ms)) : -1;
   return (
-    <span className="fresh" title={link === 'live' ? 'The dashboard is live' : 'The dashboard asks every 2 s'}>
+    <span className={word ? 'fresh' : 'fresh calm'} title={link === 'live' ? 'The dashboard is live' : 'The dashboard asks every 2 s'}>
       <span className={'dot' + (word ? ' late' : '')} aria-hidden="true" />
       {word ? <span className="late-word" role="status">{word}</span> : null}
       {s.sim ? <span className="badge line" title="Some devices are simulated: their rate and money are modelled">simulated</span> : null}
@@ -113,27 +116,5 @@ function Theme() {
         <span aria-hidden="true">{sign}</span>
       </ActionIcon>
     </span>
-  );
-}
-
-function SignIn({ error }: { error: Error }) {
-  const [value, set] = useState('');
-  const [tried] = useState(() => token() !== ''); // it is refused; without one nothing has gone wrong
-  const provider = useProvider().data?.provider ?? false;
-  const here = location.pathname.slice(base.length - 1) + location.search;
-  const submit = (e: FormEvent) => {
-    e.preventDefault();
-    setToken(value.trim());
-    void client.resetQueries();
-  };
-  return (
-    <form className="signin card" onSubmit={submit}>
-      <header><h2 aria-level={1}>Sign in</h2></header>
-      <div className="pad stackv">
-        {provider ? <Button component="a" href={`${base}login?to=${encodeURIComponent(here)}`} variant="filled">Log in with your company’s account</Button> : tried ? <Fail error={error} /> : <p className="sec">Open the link that you were given, or paste its token. An administrator makes a token with <code>sluice token person NAME</code></p>}
-        <PasswordInput label="Token" description="kept for this browser until you log out, at most 12 hours" value={value} onChange={(e) => set(e.currentTarget.value)} autoFocus={!provider} autoComplete="off" />
-        <Button type="submit" variant={provider ? 'default' : 'filled'} disabled={!value.trim()}>Sign in</Button>
-      </div>
-    </form>
   );
 }

@@ -88,7 +88,7 @@ const Item = memo(function Item({ b, open, on, tab, onScope, onToggle, site, cur
       <div className={'row' + (on ? ' on' : '')}>
         {opens(b) ? <span className="ar" aria-hidden="true" onClick={(e) => { e.stopPropagation(); onToggle(b, !open); }}>{open ? '▾' : '▸'}</span> : null}
         <span className="nm">{b.name === '-' ? 'not placed' : b.name}{mark}</span>
-        {odd && !open ? <span className="badge warn">{odd} unknown</span> : null}
+        {odd && !open ? <span className="badge warn">{odd} offline</span> : null}
         <span className="vv">{b.level === 1 ? <>{money(net, Math.abs(net) < 10e6 ? 2 : 1)} <small>{currency}/h</small></> : null}</span>
         <span className="sb">
           {b.level === 3 ? models(b.rows) : `${count(n)}${b.level < 2 ? (n === 1 ? ' device' : ' devices') : ''}${b.level > 0 ? ' · ' + power(site ? site.now_w : s.watts) : ''}`}

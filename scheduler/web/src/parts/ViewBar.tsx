@@ -8,6 +8,7 @@ import { pathsOf } from '../fmt/scope';
 import { instant, offset, when } from '../fmt/time';
 import { dayOf, HOUR, type View, viewOf } from '../fmt/view';
 import { recorded, useGo, useTime, useView } from './address';
+import { useShown, useSmall } from './cluster';
 import { Pages } from './Nav';
 
 const lasts = [[1, 'Last hour'], [6, 'Last 6 hours'], [24, 'Last 24 hours'], [168, 'Last 7 days'], [720, 'Last 30 days'], [8760, 'Last 365 days']] as const;
@@ -76,6 +77,8 @@ export function ViewBar({ page }: { page: string }) {
   const tenants = [...new Set([...useTenants(rows !== undefined).data ?? [], ...owners])].sort();
   const speed = useStatus().data?.market_speed ?? 1;
   const silent = useSilence() > 0;
+  const shown = useShown();
+  const brief = useSmall() && page === '/';
   const scope = view.scope ?? '';
   const reach = reaches[page] ?? { place: 0 };
   const places = useMemo(() => placesOf(rows ?? [], scope, reach.place), [rows, scope, reach.place]);
@@ -93,10 +96,10 @@ export function ViewBar({ page }: { page: string }) {
     <TextInput size="xs" type="date" aria-label={label} value={view[key]} onChange={(e) => { if (isDay(e.currentTarget.value)) go(viewOf({ ...view, [key]: e.currentTarget.value }), true); }} />
   );
   return (
-    <section className="view" aria-label="Time and place">
+    <section className={brief ? 'view brief' : 'view'} aria-label="Time and place">
       <Pages />
-      {reach.place ? <NativeSelect size="xs" aria-label="Place" value={scope} onChange={(e) => go({ scope: e.currentTarget.value || undefined })} data={[{ value: '', label: 'All sites' }, ...places]} /> : null}
-      {reach.tenant && (tenants.length || view.tenant) ? (
+      {reach.place && (places.length > 1 || scope) ? <NativeSelect size="xs" aria-label="Place" value={scope} onChange={(e) => go({ scope: e.currentTarget.value || undefined })} data={[{ value: '', label: 'All sites' }, ...places]} /> : null}
+      {reach.tenant && (tenants.length > (shown('tenants') ? 0 : 1) || view.tenant) ? (
         <NativeSelect size="xs" aria-label="Tenant" value={view.tenant ?? ''} onChange={(e) => go({ tenant: e.currentTarget.value || undefined })}
           data={[{ value: '', label: 'All tenants' }, ...new Set([...tenants, ...(view.tenant ? [view.tenant] : [])])]} />
       ) : null}
@@ -105,11 +108,11 @@ export function ViewBar({ page }: { page: string }) {
           data={[...(chosen < 0 ? [{ value: '-1', label: own }] : []), ...times.map((t, i) => ({ value: String(i), label: t.label })), ...(reach.time === 'recorded' ? [] : [{ value: 'days', label: 'Other days…' }])]} />
       ) : null}
       {reach.time && days ? <>{day('from', 'First day')}{day('to', 'Last day')}</> : null}
-      {reach.before ? <Checkbox size="xs" label="against the period before" checked={view.before ?? false} onChange={(e) => go({ before: e.currentTarget.checked || undefined })} /> : null}
+      {reach.before && (!brief || view.before) ? <Checkbox size="xs" label="against the period before" checked={view.before ?? false} onChange={(e) => go({ before: e.currentTarget.checked || undefined })} /> : null}
       {Object.values(view).some(Boolean) ? <Button variant="subtle" onClick={() => go(viewOf({}))}>Reset</Button> : null}
       <span className="sm sec" role="status">{beyond(view, reach, (now - span.from) / HOUR)}</span>
       <span className="grow" />
-      <span className="sm sec clock">{silent ? 'last heard at ' : ''}{instant(now, zone)} {zone}{speed !== 1 ? <> <span className="badge line" title="The market clock runs faster than the real clock">market clock ×{speed}</span></> : null}</span>
+      <span className={silent || speed !== 1 ? 'sm sec clock' : 'sm sec clock hide-s'}>{silent ? 'last heard at ' : ''}{instant(now, zone)} {zone}{speed !== 1 ? <> <span className="badge line" title="The market clock runs faster than the real clock">market clock ×{speed}</span></> : null}</span>
     </section>
   );
 }

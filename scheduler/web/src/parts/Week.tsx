@@ -6,6 +6,7 @@ import { useStatus, useWeek } from '../api/queries';
 import type { CallAllowance, EnergyQuota, Obligations, Status } from '../api/types';
 import { dayTicks, timeTicks } from '../charts/axis';
 import { type Scale, Zoomable } from '../charts/zoom';
+import { isShown } from '../fmt/features';
 import { count, fixed } from '../fmt/number';
 import { capital } from '../fmt/reason';
 import { day, parts, stamp } from '../fmt/time';
@@ -28,6 +29,7 @@ export function Week() {
   const w = q.data;
   const command = `sluice site week${site && ' ' + quoted(site)}`;
   const documents = new Set(w.obligations.map((o) => o.document)).size;
+  const hasRules = documents + w.quotas.length + w.allowances.length > 0;
   const short = w.quotas.filter((x) => !lasts(x));
   return (
     <div id="week" className="part">
@@ -40,17 +42,19 @@ export function Week() {
             {short.length ? `The energy quota does not last at ${short.map((x) => x.site).join(', ')}.` : w.quotas.length ? <Well asks="week" last="enough of each quota">Every energy quota lasts at the present draw.</Well> : null}
           </p>
         </section>
-        <div className="two flush">
-          <Duties week={w} site={site} status={status} zone={zone} command={command} />
-          <div className="stackv">
-            <Card title="Energy quotas" asks="week">
-              {w.quotas.length ? <ul className="gauges">{w.quotas.map((x) => <Quota key={x.site} q={x} currency={w.currency} />)}</ul> : <p className="note">No quota is set. A Site sets its quota with <code>energyQuota</code>.</p>}
-            </Card>
-            <Card title="Demand-response contracts" sub="calls used and left" asks="week">
-              {w.allowances.length ? <ul className="gauges">{w.allowances.map((a) => <Calls key={`${a.site} ${a.document}`} a={a} />)}</ul> : <p className="note">No demand-response contract is set up. A Calendar with <code>calls</code> describes one.</p>}
-            </Card>
+        {hasRules || isShown(status, 'demand_response') ? (
+          <div className="two flush">
+            <Duties week={w} site={site} status={status} zone={zone} command={command} />
+            <div className="stackv">
+              <Card title="Energy quotas" asks="week">
+                {w.quotas.length ? <ul className="gauges">{w.quotas.map((x) => <Quota key={x.site} q={x} currency={w.currency} />)}</ul> : <p className="note">No quota is set. A Site sets its quota with <code>energyQuota</code>.</p>}
+              </Card>
+              <Card title="Demand-response contracts" sub="calls used and left" asks="week">
+                {w.allowances.length ? <ul className="gauges">{w.allowances.map((a) => <Calls key={`${a.site} ${a.document}`} a={a} />)}</ul> : <p className="note">No demand-response contract is set up. A Calendar with <code>calls</code> describes one.</p>}
+              </Card>
+            </div>
           </div>
-        </div>
+        ) : null}
         {status.devices.total ? <AheadCard devices={status.devices.total} now={status.market_ms} zone={zone} /> : null}
       </div>
     </div>
