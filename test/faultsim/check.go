@@ -63,6 +63,7 @@ func (w *world) applied(c state.Command, r state.Result) {
 		w.accepted(c)
 	}
 	w.checkOrders(c, r)
+	w.checkLinks(c)
 	if w.o.Endings {
 		w.checkChains(c, r)
 	}

@@ -60,6 +60,9 @@ func (c *client) matters() [][]state.Command {
 		last := len(all) - 1
 		all[last] = slices.DeleteFunc(all[last], func(c state.Command) bool { return c.Adopt != nil })
 	}
+	if v.Has(state.FeatureSignInLinks) {
+		all[0] = append(all[0], linkOpenedTwice(id, w.wall())...)
+	}
 	if v.Has(state.FeatureEmbeddedMembers) {
 		all = append(all, []state.Command{{Etcd: &state.EtcdFounded{Server: "s1"}}})
 	}
@@ -84,6 +87,33 @@ func (c *client) matters() [][]state.Command {
 		}
 	}
 	return all
+}
+
+// linkOpenedTwice returns the issue of a sign-in link, and its use by two browsers.
+func linkOpenedTwice(id string, now workload.Instant) []state.Command {
+	link := state.BearerIssued{ID: id + "link", Hash: "h", Name: "ann", Roles: []string{"admin"}, Expires: now.Add(time.Hour), Link: true}
+	commands := []state.Command{{Bearer: &link}}
+	for _, browser := range []string{"phone", "laptop"} {
+		commands = append(commands, state.Command{Bearer: &state.BearerIssued{ID: id + browser, Hash: "h", Name: "ann", Roles: link.Roles, FromLink: link.ID}})
+	}
+	return commands
+}
+
+// checkLinks holds ruleLinks after a browser has tried a link.
+func (w *world) checkLinks(c state.Command) {
+	if c.Bearer == nil || c.Bearer.FromLink == "" {
+		return
+	}
+	w.cover["sign-in link"]++
+	sessions := 0
+	for _, b := range w.state.Bearers { // The loop only counts, so order does not matter.
+		if b.FromLink == c.Bearer.FromLink {
+			sessions++
+		}
+	}
+	if sessions > 1 {
+		w.fail(ruleLinks, "got %d sessions from the link %s, want at most 1", sessions, c.Bearer.FromLink)
+	}
 }
 
 // spareNode returns the life of a node that arrives with a broken GPU, loses it, and is sent back.

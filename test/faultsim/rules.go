@@ -80,6 +80,7 @@ const (
 	ruleStopCause rule = "every stop has a cause, and none is for an equal or lower rank"
 	rulePlan      rule = "no plan is clearly better"
 	ruleAdvice    rule = "advice and quotes hold when they are followed"
+	ruleLinks     rule = "a link signs in one browser"
 	ruleMoney     rule = "the books agree with pool, meter and bill"
 )
 

@@ -20,6 +20,12 @@ type dashboard struct {
 // openDashboard signs in with a token, and leaves the first page open until the test ends.
 func openDashboard(h *home, address, token string) *dashboard {
 	h.t.Helper()
+	return openLink(h, address+"/#token="+token)
+}
+
+// openLink is openDashboard for an address that signs in.
+func openLink(h *home, link string) *dashboard {
+	h.t.Helper()
 	options := []chromedp.ExecAllocatorOption{chromedp.UserDataDir(h.path("chromium")), chromedp.NoInheritEnv, chromedp.Env(h.env...)}
 	// The browser does not know the cluster's authority.
 	for _, name := range []string{"headless", "no-sandbox", "disable-gpu", "no-first-run", "disable-background-networking", "disable-component-update", "disable-dev-shm-usage", "ignore-certificate-errors"} {
@@ -29,7 +35,7 @@ func openDashboard(h *home, address, token string) *dashboard {
 	browser, _ := chromedp.NewExecAllocator(h.t.Context(), options...)
 	tab, stop := chromedp.NewContext(browser)
 	h.t.Cleanup(stop)
-	_, err := chromedp.Run(tab, chromedp.Navigate(address+"/#token="+token))
+	_, err := chromedp.Run(tab, chromedp.Navigate(link))
 	check(h.t, err)
 	d := &dashboard{h, tab}
 	d.eval("performance.setResourceTimingBufferSize(1e5)")
@@ -60,10 +66,10 @@ func (d *dashboard) shows(want string) {
 	})
 }
 
-// visitAll follows each link of the menu, and ends on the first page. The server must have failed no request.
+// visitAll follows each link of a rig's menu, and ends on the first page. The server must have failed no request.
 func (d *dashboard) visitAll() {
 	d.t.Helper()
-	for _, name := range []string{"Incidents", "Fleet", "Nodes", "Jobs", "Services", "Power", "Finance", "Targets", "Settings", "Policy", "Changes", "Overview"} {
+	for _, name := range []string{"Incidents", "Fleet", "Nodes", "Jobs", "Power", "Finance", "Settings", "Policy", "Changes", "Overview"} {
 		link := fmt.Sprintf("[...document.querySelectorAll('.nav a')].find((a) => a.textContent.startsWith(%q))", name)
 		d.eval(link + ".click()")
 		d.until("the dashboard draws "+name, func() (bool, string) {

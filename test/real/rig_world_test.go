@@ -238,6 +238,14 @@ func (w *rigWorld) listProcess(id string, pid int) {
 	w.loadCard(id, 1) // A new draw renews the script.
 }
 
+// heatCard sets a card's temperature in °C, and its fan to full speed.
+func (w *rigWorld) heatCard(id string, celsius int) {
+	w.mu.Lock()
+	w.gpus[id] = w.gpus[id].With("temperature", fmt.Sprint(celsius), "fan", "100")
+	w.mu.Unlock()
+	w.loadCard(id, 1) // A new draw renews the script.
+}
+
 func (w *rigWorld) showCards(watts map[string]int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

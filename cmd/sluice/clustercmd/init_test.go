@@ -33,7 +33,7 @@ func setUpWith(t *testing.T, n *clusterAnswers, typed string, tty bool, args ...
 	t.Helper()
 	var o, e bytes.Buffer
 	home := t.TempDir()
-	a := &command.App{In: strings.NewReader(typed), InTTY: tty, Now: time.Now, Printer: output.Printer{Out: &o, Err: &e, ErrTTY: tty, Env: func(name string) string { return map[string]string{"HOME": home, "TZ": "Europe/Berlin"}[name] }}}
+	a := &command.App{In: strings.NewReader(typed), InTTY: tty, Now: time.Now, Printer: output.Printer{Out: &o, Err: &e, OutTTY: tty, ErrTTY: tty, Env: func(name string) string { return map[string]string{"HOME": home, "TZ": "Europe/Berlin"}[name] }}}
 	a.View.Format = "table"
 	cmd := newClusterInitCommand(a, n)
 	cmd.SetArgs(args)
@@ -95,6 +95,32 @@ func TestInitPrintsALinkThatTheServerAnswers(t *testing.T) {
 		out, _, err := setUp(t, t.TempDir(), "", false, "--servers", host, "--cap", "120kW")
 		if err != nil || !strings.Contains(out, "The dashboard is at "+want) {
 			t.Errorf("got %v and %q, want the link %s", err, out, want)
+		}
+	}
+}
+
+func TestInitPrintsASignInLinkOnlyOnATerminal(t *testing.T) {
+	for _, tty := range []bool{false, true} {
+		root := t.TempDir()
+		out, _, err := setUp(t, root, strings.Repeat("\n", 12), tty, "--servers", "s1.example.org", "--cap", "120kW")
+		first, loadErr := scheduler.LoadFirst(filepath.Join(root, setup.ServerData))
+		if err != nil || loadErr != nil || !strings.Contains(out, "will warn about the certificate") {
+			t.Fatalf("got %v, %v and %q, want a word on the certificate", err, loadErr, out)
+		}
+		_, rest, printed := strings.Cut(out, "https://s1.example.org:7080/#link=")
+		if printed != tty || (first.Link != nil) != tty {
+			t.Fatalf("terminal %v: got %q and the stored link %v, want a link only on a terminal", tty, out, first.Link)
+		}
+		if !tty {
+			continue
+		}
+		token, _, _ := strings.Cut(rest, "\n")
+		proof, err := identity.ParseBearer(token)
+		if life := first.Link.ExpiresAt - first.Link.CreatedAt; err != nil || !first.Link.Check(proof) || life != time.Hour.Milliseconds() {
+			t.Errorf("got %v and the stored link %+v, want the printed one for an hour", err, first.Link)
+		}
+		if strings.Contains(read(t, root, setup.ServerData+"/init.json"), token) {
+			t.Error("got the link in the set-up's receipt, want it stored nowhere")
 		}
 	}
 }

@@ -71,6 +71,23 @@ var onA, onAB = []workload.DeviceID{"a/0"}, []workload.DeviceID{"a/0", "b/0"}
 
 func ofRed(s *workload.Spec) { s.Tenant = "red" }
 
+func TestALinkSignsInOnce(t *testing.T) {
+	c, admin := founded(t), []string{"admin"}
+	session := func(id, link string) Command {
+		return Command{Bearer: &BearerIssued{ID: id, Name: "ann", Roles: admin, FromLink: link}}
+	}
+	c.replans(Command{Bearer: &BearerIssued{ID: "root", Name: "root", Roles: admin}})
+	c.replans(Command{Bearer: &BearerIssued{ID: "link", Name: "ann", Roles: admin, Link: true}})
+	c.s.Bearers["late"] = BearerIssued{ID: "late", Name: "ann", Roles: admin, Link: true, Expires: 1}
+	c.refuses("has expired", session("a", "late"))
+	c.refuses("has been used", session("a", "root"))
+	c.replans(session("phone", "link"))
+	c.refuses("has been used", session("laptop", "link"))
+	expect.Equal(t, "tokens", slices.Sorted(maps.Keys(c.s.Bearers)), []string{"phone", "root"})
+	c.refuses("no valid admin", Command{Revoke: &TokensRevoked{ID: "root"}})
+	c.replans(Command{Revoke: &TokensRevoked{ID: "phone"}})
+}
+
 func TestTheLastAdminTokenStays(t *testing.T) {
 	c, admin := founded(t), []string{"admin"}
 	for _, b := range []BearerIssued{

@@ -6,6 +6,7 @@ import { abnormal } from '../fmt/use';
 import type { Span } from '../fmt/view';
 import type { Colour } from '../theme/colouring';
 import { useWidth } from '../parts/bits';
+import { useRate } from '../parts/cluster';
 import { timeTicks } from './axis';
 import { HeatBody } from './HeatBody';
 import { HeatTip, said } from './HeatTip';
@@ -209,7 +210,8 @@ function Cell({ hit, past, box, x, width, from, to, zone, currency, pinned, link
   );
 }
 
-function Strip({ hit, past, colour, x, width, zone, currency }: Props & { hit: { group: Group; ms: number }; x: (ms: number) => number; width: number }) {
+function Strip({ hit, past, colour, x, width, zone }: Props & { hit: { group: Group; ms: number }; x: (ms: number) => number; width: number }) {
+  const rate = useRate();
   const g = hit.group;
   const col = columnsOf(g.lane, past, colour).find((c) => hit.ms >= c.from && hit.ms < c.to);
   const a = x(hit.ms);
@@ -217,7 +219,7 @@ function Strip({ hit, past, colour, x, width, zone, currency }: Props & { hit: {
     <div className="tip" style={{ left: tipLeft(a, a, width), top: TOP + g.y - 10, pointerEvents: 'none' }}>
       <div className="b">{g.label} · {count(g.lane.devices)} {g.lane.model || (g.lane.devices === 1 ? 'device' : 'devices')}</div>
       <div className="sec">{when(hit.ms, past.to_ms, zone)}</div>
-      <dl>{colour.order.filter((k) => col?.counts.has(k)).map((k) => <Row key={k} label={colour.label(k, currency)} n={col!.counts.get(k)!} />)}</dl>
+      <dl>{colour.order.filter((k) => col?.counts.has(k)).map((k) => <Row key={k} label={colour.label(k, rate)} n={col!.counts.get(k)!} />)}</dl>
       <div className="mut">{g.lane.racks ? `Click opens its ${g.lane.racks} racks.` : 'Click opens one row per device.'}</div>
     </div>
   );

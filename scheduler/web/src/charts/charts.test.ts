@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type FleetDevice, type FleetLane, FleetPast, type Interval } from '../api/types';
 import { complete } from '../api/normal';
+import { rateFormat } from '../fmt/rate';
 import { colour } from '../theme/colouring';
 import { decimalsFor, spread, timeTicks, valueTicks } from './axis';
 import { columnsOf, orderedOf } from './lane';
@@ -32,7 +33,7 @@ describe('colours', () => {
     const use = colour('use', [], 0, (k) => k);
     const rests = interval(0, 1, 'parked');
     expect([use.key(rests), use.key({ ...rests, defies: true })]).toEqual(['park', 'awake']);
-    expect(use.label('awake', '')).toBe('parked, still works');
+    expect(use.label('awake', rateFormat('', false))).toBe('parked, still works');
     expect(colour('health', [], 0, (k) => k).key({ ...rests, defies: true })).toBe('awake');
   });
 });

@@ -6,8 +6,8 @@ import type { Span } from './view';
 /** Line is null where its figure is not known. `column` is its released name in a CSV file. */
 export interface Line { label: string; column?: string; colour: string; dash?: number[]; of: (p: PlacePoint) => number | null }
 
-/** Panel is one chart of a place. A click looks for a dip in its first line, or with `peaks` for a peak. */
-export interface Panel { title: string; unit: string; digits: number; lines: Line[]; peaks?: boolean }
+/** Panel is one chart of a place. A click looks for a dip in its first line, or with `peaks` for a peak. `isRate` marks money per hour. */
+export interface Panel { title: string; unit: string; digits: number; lines: Line[]; peaks?: boolean; isRate?: boolean }
 
 export function panelsOf(points: PlacePoint[], currency: string): Panel[] {
   const algorithms = [...new Set(points.flatMap((p) => p.hashrates.map((h) => h.algorithm)))].sort();
@@ -27,7 +27,7 @@ export function panelsOf(points: PlacePoint[], currency: string): Panel[] {
   const net: Line = { label: '', colour: '--net', of: (p) => whole(p.net_micro_per_hour) };
   const money: Panel[] = [
     { title: 'Price of power', unit: `${currency}/kWh`, digits: 3, lines: [price], peaks: true },
-    { title: 'Estimated net before demand charges', unit: `${currency}/h`, digits: 2, lines: [net] },
+    { title: 'Estimated net before demand charges', unit: `${currency}/h`, digits: 2, lines: [net], isRate: true },
   ];
   return [
     ...hashrates,

@@ -56,7 +56,7 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
         {g.assigned && parseUse(g.assigned).kind !== use.kind ? <span className="badge warn">next: {useText(assignedOf(g))}</span> : null}
         {g.health && g.health !== 'healthy' && !g.trouble ? <State>{g.health_code ? `${g.health}: ${g.health_code}` : g.health}</State> : null}
         <span className="grow" />
-        <ActOn chosen={[g]} />
+        <div className="controls"><ActOn chosen={[g]} /></div>
       </div>
       <div className="stackv lead">
         <Health of={g} />

@@ -21,6 +21,7 @@ import { Swatch } from '../theme/fills';
 import { slot } from '../theme/slots';
 import { recorded, type Zoom } from './address';
 import { Card, Fail } from './bits';
+import { useRate } from './cluster';
 import { Loading, useOld } from './known';
 import type { FleetSearch } from './search';
 
@@ -47,6 +48,7 @@ const note = (lanes: FleetLane[]) => {
 
 export function HeatCard({ rows, lines, past, late, error, zone, scope, colouring, open, hours, status, onChange, zoom }: Props) {
   const navigate = useNavigate();
+  const rate = useRate();
   const thresholds = useMemo(() => parksAt(lines ?? [], rows, scope, status.currency), [lines, rows, scope, status.currency]);
   const chosen = useMemo(() => chosenOf(open), [open]);
   const { from, to } = (past && overlap({ from: past.from_ms, to: past.to_ms }, zoom.span)) ?? { from: 0, to: 0 };
@@ -82,10 +84,10 @@ export function HeatCard({ rows, lines, past, late, error, zone, scope, colourin
       <Card
         title="Devices over time" sub={from ? `${range(to - from)}${ordered ? '; hatched: planned' : ''}; drag to zoom` : undefined} asks="past" grid={past ? grid : undefined} file={`sluice-timeline-${hours}h`}
         tools={
-          <span className="hide-s"><SegmentedControl aria-label="Colour by" value={colouring} onChange={(v) => onChange({ colour: v === 'use' ? undefined : v })} data={colourings.map((c) => ({ value: c, label: { use: 'Use', net: `Net ${status.currency}/h`, watts: 'Watts', health: 'Health' }[c] }))} /></span>
+          <span className="hide-s"><SegmentedControl aria-label="Colour by" value={colouring} onChange={(v) => onChange({ colour: v === 'use' ? undefined : v })} data={colourings.map((c) => ({ value: c, label: { use: 'Use', net: `Net ${rate.unit}`, watts: 'Watts', health: 'Health' }[c] }))} /></span>
         }
       >
-        <Legend rows={rows} colouring={colouring} label={(k) => paint.label(k, status.currency)} all={paint.order} drawn={keys} ordered={ordered} dotted={drawn.map((t) => t.label)} />
+        <Legend rows={rows} colouring={colouring} label={(k) => paint.label(k, rate)} all={paint.order} drawn={keys} ordered={ordered} dotted={drawn.map((t) => t.label)} />
         {error && !past ? <div className="pad"><Fail error={error} /></div> : null}
         {past && to > from ? (
           <HeatMap

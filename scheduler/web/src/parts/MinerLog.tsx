@@ -18,7 +18,7 @@ async function lastLines(id: string, previous: boolean, signal: AbortSignal) {
   const { blob, ended } = await readMinerLog(id, { previous, tail: shownLines }, signal);
   const terminal = new Terminal();
   terminal.write(await blob.text());
-  return { lines: terminal.lines(), ended };
+  return { lines: blob.size ? terminal.lines() : [], ended };
 }
 
 /** MinerLog shows the end of a miner's output. The run before the newest tells why a miner has restarted. */

@@ -8,6 +8,7 @@ import { stepsOf } from '../fmt/trend';
 import { overlap, type Span } from '../fmt/view';
 import type { Zoom } from './address';
 import { Card, usePhone } from './bits';
+import { useRate } from './cluster';
 
 interface Shared { trend: PlaceTrend; picked: Span | undefined; onPick: (at: number) => void; zone: string; zoom: Zoom }
 
@@ -57,20 +58,23 @@ function Mark({ happening, axis, onPick }: { happening: Happening; axis: Span; o
 }
 
 function Chart({ panel, margin, trend, picked, onPick, zone, zoom }: Shared & { panel: Panel; margin: number }) {
+  const rate = useRate();
+  const { unit, hours } = panel.isRate ? rate : { unit: panel.unit, hours: 1 };
   const { xs, series } = useMemo(() => {
     const steps = stepsOf(trend);
-    const series = panel.lines.map((line) => ({ ...line, values: steps.map(({ point }) => (point ? line.of(point) : null)) }));
+    const scaled = (value: number | null) => (value === null ? null : value * hours);
+    const series = panel.lines.map((line) => ({ ...line, values: steps.map(({ point }) => (point ? scaled(line.of(point)) : null)) }));
     return { xs: steps.map((s) => s.at), series };
-  }, [trend, panel]);
+  }, [trend, panel, hours]);
   const read = (i: number) => {
     const values = series.map((s) => `${s.label} ${s.values[i] === null ? '–' : fixed(s.values[i], 1, panel.digits)}`);
-    return `${panel.title}, ${instant(xs[i], zone)}: ${values.join(', ')} ${panel.unit}`;
+    return `${panel.title}, ${instant(xs[i], zone)}: ${values.join(', ')} ${unit}`;
   };
   const last = xs.length - 1;
   const depths = panel.peaks ? series[0].values.map((value) => value && -value) : series[0].values;
   const pick = (pointer: Span) => onPick(dipNear(xs, depths, trend.step_ms, pointer) ?? xs[last]);
   return (
-    <LineChart xs={xs} series={series} to={xs[last] + trend.step_ms} zone={zone} unit={[panel.title, panel.unit].filter(Boolean).join(', ')}
+    <LineChart xs={xs} series={series} to={xs[last] + trend.step_ms} zone={zone} unit={[panel.title, unit].filter(Boolean).join(', ')}
       height={110} digits={panel.digits} label={read(last)} read={read} zoom={zoom} margin={margin} picked={picked} onPick={pick} />
   );
 }
