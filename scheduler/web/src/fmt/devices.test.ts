@@ -24,7 +24,7 @@ test('a device below its usual rate is in trouble, and the dearest stands first'
   const low = (id: string, loss: number) => rowOf({ ...s21, id, trouble: 'low rate', hashrate: 130e15, usual_hashrate: 200e15, loss_per_hour: loss }, true);
   const rows = [rowOf(old, true), low('h1/5', 0.1e6), low('h1/6', 0.3e6)];
   expect(sorted(found(rows, { show: 'trouble' }), 'trouble', false).map((r) => r.g.id)).toEqual(['h1/6', 'h1/5']);
-  expect(gridOf(rows, 'USD').rows.map((r) => r.at(-4))).toEqual(['', 0.1, 0.3]);
+  expect(gridOf(rows, 'USD').rows.map((r) => r.at(-5))).toEqual(['', 0.1, 0.3]);
 });
 
 test('the verdict marks a device, also without measured watts', () => {
