@@ -25,7 +25,6 @@ func featuresInUse(v *state.View, sites []*sluicev1.SiteStatus) *sluicev1.InUse 
 		Targets:        has(config.KindTarget) || len(pastTargets(v)) > 0,
 		DemandCharges:  slices.ContainsFunc(sites, func(s *sluicev1.SiteStatus) bool { return len(s.DemandCharges) > 0 || s.PeakChargesMicroPerHour != 0 }),
 		Jobs:           v.NextJob > 1,
-		Services:       len(v.Services) > 0,
 		DemandResponse: has(config.KindSignal) || has(config.KindCalendar),
 	}
 }

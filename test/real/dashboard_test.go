@@ -69,7 +69,7 @@ func (d *dashboard) shows(want string) {
 // visitAll follows each link of a rig's menu, and ends on the first page. The server must have failed no request.
 func (d *dashboard) visitAll() {
 	d.t.Helper()
-	for _, name := range []string{"Incidents", "Fleet", "Nodes", "Jobs", "Power", "Finance", "Settings", "Policy", "Changes", "Overview"} {
+	for _, name := range []string{"Incidents", "Fleet", "Nodes", "Jobs", "Services", "Power", "Finance", "Settings", "Policy", "Changes", "Overview"} {
 		link := fmt.Sprintf("[...document.querySelectorAll('.nav a')].find((a) => a.textContent.startsWith(%q))", name)
 		d.eval(link + ".click()")
 		d.until("the dashboard draws "+name, func() (bool, string) {

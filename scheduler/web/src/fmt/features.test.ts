@@ -9,7 +9,7 @@ const shown = (small: boolean, used: Partial<Status['in_use']>) =>
 test('a feature appears once it is in use', () => {
   expect(shown(true, {})).toEqual([]);
   expect(shown(true, { demand_charges: true })).toEqual(['demand_charges']);
-  expect(shown(false, {})).toEqual(['demand_response', 'jobs', 'services', 'targets']);
+  expect(shown(false, {})).toEqual(['demand_response', 'jobs', 'targets']);
 });
 
 test('a rig reads money by the day', () => {

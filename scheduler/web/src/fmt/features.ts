@@ -4,7 +4,7 @@ import type { Status } from '../api/types';
 export type Feature = keyof Status['in_use'];
 
 /** A larger cluster is offered these features before it uses them. */
-const offeredEarly: Feature[] = ['targets', 'jobs', 'services', 'demand_response'];
+const offeredEarly: Feature[] = ['targets', 'jobs', 'demand_response'];
 
 /** isShown tells whether the dashboard shows the cards and menu entries of a feature. Their addresses always work. */
 export const isShown = (status: Status | undefined, feature: Feature): boolean =>

@@ -15,7 +15,7 @@ export interface Page {
 
 export interface Section { name: string; pages: Page[] }
 
-const jobPages: Page[] = [{ name: 'Jobs', to: '/jobs', also: /^\/(?:why\/job|jobs)\/(.+)/ }, { name: 'Services', to: '/services', feature: 'services' }];
+const jobPages: Page[] = [{ name: 'Jobs', to: '/jobs', also: /^\/(?:why\/job|jobs)\/(.+)/ }, { name: 'Services', to: '/services' }];
 const statements: Page = { name: 'Statements', to: '/statements', feature: 'statements' };
 
 /** tenantPages are the menu of a tenant's people. The other pages are about the whole fleet. */
