@@ -17,19 +17,18 @@ func NotifyCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "notify FILE",
 		Short: "Send a test message to every receiver in a --notify file",
-		Long: "Read the file that \"sluice server --notify\" takes, and send each webhook and\n" +
-			"address in it one message from here. No server is asked.",
+		Long: "Read the file that \"sluice server --notify\" takes, and send each receiver in it\n" +
+			"one message from here. No server is asked. To test the receivers of a running\n" +
+			"cluster, use \"sluice receiver test\".",
 		Args: command.Arguments("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := notify.Read(args[0])
 			if err != nil {
 				return err
 			}
-			failed, routes, now := 0, c.TestRoutes(), time.Now().UnixMilli()
+			failed, routes, now := 0, c.TestRoutes(), time.Now()
 			for _, r := range routes {
-				test := notify.Notice{ID: fmt.Sprint("test@", now), Key: "test", About: r.About[0], Title: "a test of notifications", At: now,
-					Text: fmt.Sprintf("Nothing happened. You are notified of: %v", r.About)}
-				if err := (notify.Sender{Cluster: "test", Page: c.Page}).Send(cmd.Context(), r, notify.Message{Notices: []notify.Notice{test}}); err != nil {
+				if err := (notify.Sender{Cluster: "test", Page: c.Page}).Send(cmd.Context(), r, notify.TestMessage(r, now)); err != nil {
 					failed++
 					a.PrintError(err)
 					continue

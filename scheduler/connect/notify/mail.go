@@ -29,48 +29,46 @@ var connSlots sync.Map // It maps host:port to a chan struct{}.
 
 const maxMailConns = 2
 
+// tlsPort is the port on which mail servers use TLS from the first byte. Others begin in plain text.
+const tlsPort = "465"
+
 // mail sends a message to a mail server. It uses TLS if available, and a remote login requires TLS.
 func (s Sender) mail(ctx context.Context, r Route, m Message) error {
-	err := s.sendSMTP(ctx, r, m)
-	if err == nil {
-		return nil
-	}
-	kind, next := workload.Unavailable, workload.NextOf(err)
-	if workload.KindOf(err) == workload.NotFound {
-		kind = workload.NotFound
-	}
-	return &workload.Error{Kind: kind, Text: fmt.Sprintf("%s by %s: %s", r.Name(), r.Server, sanitize(err.Error())), Next: next}
-}
-
-func (s Sender) sendSMTP(ctx context.Context, r Route, m Message) error {
 	slots, _ := connSlots.LoadOrStore(r.Server, make(chan struct{}, maxMailConns))
 	select {
 	case slots.(chan struct{}) <- struct{}{}:
 		defer func() { <-slots.(chan struct{}) }()
 	case <-ctx.Done():
-		return ctx.Err()
+		return explainNetwork(ctx.Err())
 	}
+	conn, err := r.network().dialer.DialContext(ctx, "tcp", r.Server)
+	if err != nil {
+		return explainNetwork(err).Hint("check the mail server's name and port: most use 587 or 465, and many networks block 25")
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })() // The connection is closed anyway.
+	if err := s.sendSMTP(ctx, conn, r, m); err != nil {
+		return r.explainSMTP(err)
+	}
+	return nil
+}
+
+func (s Sender) sendSMTP(ctx context.Context, raw net.Conn, r Route, m Message) error {
 	host, port, err := net.SplitHostPort(r.Server)
 	if err != nil {
 		return err
 	}
-	raw, err := dialer.DialContext(ctx, "tcp", r.Server)
-	if err != nil {
-		return err
-	}
-	defer raw.Close()
-	defer context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Now()) })() // The connection is closed anyway.
 	conn, security := raw, &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
-	if port == "465" { // This port uses TLS from the first byte.
+	if port == tlsPort {
 		conn = tls.Client(raw, security)
 	}
 	c, err := smtp.NewClient(conn, host)
 	if err != nil {
-		return err
+		return r.explainGreeting(err, port)
 	}
 	hello := cmp.Or(r.Hello, ownName(raw.LocalAddr()))
 	if err := c.Hello(hello); err != nil {
-		return workload.Errorf(workload.Unavailable, "SMTP greeting (EHLO) as %s failed: %w", hello, err).Hint("set another host name with the key hello in the --notify file")
+		return failure("SMTP greeting (EHLO) as %s failed: %w", hello, r.explainSMTP(err)).Hint("set another host name in the receiver's key hello")
 	}
 	if offered, _ := c.Extension("STARTTLS"); offered && conn == raw {
 		if err := c.StartTLS(security); err != nil {
@@ -91,11 +89,12 @@ func (s Sender) sendSMTP(ctx context.Context, r Route, m Message) error {
 		return err
 	}
 	if err := c.Mail(from.Address); err != nil {
-		return err
+		return r.explainSender(err)
 	}
 	if err := c.Rcpt(to.Address); err != nil {
 		if reply, ok := errors.AsType[*textproto.Error](err); ok && reply.Code >= 500 {
-			return workload.Errorf(workload.NotFound, "%w", err).Hint("correct the address, or take it out of the --notify file")
+			return workload.Errorf(workload.NotFound, "the recipient is refused: %w", r.explainSMTP(err)).
+				Hint("correct the address, or take it out; a mail server may also need a login to send to other domains")
 		}
 		return err
 	}
@@ -137,23 +136,31 @@ func (r Route) logIn(ctx context.Context, c *smtp.Client, host string) error {
 	if r.OAuth != nil && offers("XOAUTH2") {
 		token, err := r.OAuth.token(ctx)
 		if err != nil {
-			return err
+			return failure("the OAuth login failed%s", quote(err.Error(), r.mailSecrets()...))
 		}
 		// A refusal comes as a challenge, and its verdict after an empty answer.
-		return c.Auth(&scriptedAuth{mechanism: "XOAUTH2", first: "user=" + r.User + "\x01auth=Bearer " + token + "\x01\x01", later: []string{""}})
+		first := "user=" + r.User + "\x01auth=Bearer " + token + "\x01\x01"
+		return explainLogin(c.Auth(&scriptedAuth{mechanism: "XOAUTH2", first: first, later: []string{""}}))
 	}
 	if r.OAuth != nil || (!offers("PLAIN") && !offers("LOGIN")) {
-		return workload.Errorf(workload.Unavailable, "no usable authentication mechanism; the mail server offers: %s", cmp.Or(list, "none")).
-			Hint("passwordFile needs PLAIN or LOGIN, oauth needs XOAUTH2; leave user out where the server takes mail without a login")
+		return workload.Errorf(workload.Unavailable, "no usable authentication mechanism; the mail server offers: %.200s", cmp.Or(sanitize(list), "none")).
+			Hint("a password needs PLAIN or LOGIN, oauth needs XOAUTH2; leave user out where the server takes mail without a login")
 	}
-	password, err := readSecret(r.PasswordFile)
+	password, err := r.mailPassword()
 	if err != nil {
-		return err
+		return failure("%w", err)
 	}
 	if offers("PLAIN") {
-		return c.Auth(&scriptedAuth{mechanism: "PLAIN", first: "\x00" + r.User + "\x00" + password})
+		return explainLogin(c.Auth(&scriptedAuth{mechanism: "PLAIN", first: "\x00" + r.User + "\x00" + password}))
 	}
-	return c.Auth(&scriptedAuth{mechanism: "LOGIN", later: []string{r.User, password}})
+	return explainLogin(c.Auth(&scriptedAuth{mechanism: "LOGIN", later: []string{r.User, password}}))
+}
+
+func (r Route) mailPassword() (string, error) {
+	if !r.inFile() {
+		return r.password, nil
+	}
+	return readSecret(r.PasswordFile)
 }
 
 // scriptedAuth is an SMTP authentication whose responses are known in advance.
@@ -171,7 +178,7 @@ func (a *scriptedAuth) Next(_ []byte, more bool) ([]byte, error) {
 		return nil, nil
 	}
 	if len(a.later) == 0 {
-		return nil, fmt.Errorf("it asks for more than %s has to say", a.mechanism)
+		return nil, failure("the mail server asks for more than %s has to say", a.mechanism)
 	}
 	next := a.later[0]
 	a.later = a.later[1:]
@@ -195,7 +202,7 @@ func (o *OAuth) token(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	return app.Token(ctx, client)
+	return app.Token(ctx, anywhere.client)
 }
 
 // formatMail returns the message with its header. User text cannot inject a header line.

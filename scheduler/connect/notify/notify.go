@@ -1,4 +1,4 @@
-// Package notify sends notifications by mail and to chat webhooks. It reads the list of receivers
+// Package notify sends notifications by mail, to Telegram and to chat webhooks. It checks the receivers
 // and delivers single messages. Package alarms decides when to send.
 package notify
 
@@ -69,8 +69,11 @@ func digest(texts ...string) string {
 	return hex.EncodeToString(sum[:12])
 }
 
-// Route describes a receiver of notifications.
+// Route describes a receiver of notifications. Servers compare their files by its JSON, so a new field is
+// left out while it is empty.
 type Route struct {
+	Telegram *Telegram `yaml:"telegram" json:",omitempty"`
+
 	Webhook string   `yaml:"webhook"`
 	As      string   `yaml:"as"` // As is the format of the webhook's payload.
 	Mail    []string `yaml:"mail"`
@@ -88,6 +91,9 @@ type Route struct {
 	Every        time.Duration `yaml:"every"` // Every is the minimum gap between messages, except critical ones.
 
 	recipient string // It is the address in Mail that gets this copy; see Config.Routes.
+
+	// These fields come from a Receiver. They are empty in a route of the file.
+	name, serial, password, page string
 }
 
 // OAuth says where the token for a mail server comes from. Without a refresh token the client
@@ -102,21 +108,55 @@ type OAuth struct {
 
 // Digest names a route in the log and between servers, without its secret.
 func (r Route) Digest() string {
-	if r.Owners { // The same person may also get all job notices through another entry.
+	switch {
+	case r.Owners: // The same person may also get all job notices through another entry.
 		return digest("owner", r.Server, r.recipient)
+	case !r.inFile():
+		return digest("receiver", r.name, r.serial, r.recipient)
+	case r.Telegram != nil:
+		return digest("telegram", r.Telegram.bot(), r.Telegram.Chat, fmt.Sprint(r.Telegram.Topic, r.About))
 	}
 	return digest(r.Webhook, r.Server, r.recipient, fmt.Sprint(r.About))
 }
 
-// Name is how messages and logs call a route. A webhook's address holds its secret.
+func (r Route) inFile() bool { return r.name == "" }
+
+// Name is how messages and logs call a route.
 func (r Route) Name() string {
-	if r.Webhook != "" {
-		if u, err := url.Parse(r.Webhook); err == nil {
+	if r.inFile() {
+		return r.Destination()
+	}
+	return "receiver " + r.name + ", " + r.Destination()
+}
+
+// Destination says where a route's messages go. It leaves out a webhook's address, which holds its secret.
+func (r Route) Destination() string {
+	switch {
+	case r.Telegram != nil:
+		return r.Telegram.destination()
+	case r.Webhook != "":
+		u, err := url.Parse(r.Webhook)
+		if err != nil {
+			return "webhook"
+		}
+		if r.inFile() {
 			return "webhook at " + u.Host
 		}
-		return "webhook"
+		return "webhook at " + domainOf(u.Hostname())
+	case r.recipient != "":
+		return "mail to " + r.recipient
+	case r.Owners:
+		return "mail to the owners of idle jobs"
 	}
-	return "mail to " + r.recipient
+	return "mail to " + strings.Join(r.Mail, ", ")
+}
+
+// domainOf drops a host's first label, in which some services put a webhook's key.
+func domainOf(host string) string {
+	if _, domain, _ := strings.Cut(host, "."); strings.Contains(domain, ".") && net.ParseIP(host) == nil {
+		return domain
+	}
+	return host
 }
 
 // Config lists the receivers and their subscriptions.
@@ -125,6 +165,32 @@ type Config struct {
 	To   []Route `yaml:"to"`
 
 	text string
+	off  bool
+}
+
+// TurnedOff returns the configuration of --notify none.
+func TurnedOff() *Config { return &Config{off: true} }
+
+// Off reports whether nobody may be notified, not even the receivers beside the file.
+func (c *Config) Off() bool { return c.off }
+
+// With returns the configuration with further receivers, unless it is turned off.
+func (c *Config) With(receivers []Receiver) *Config {
+	if c.off {
+		return c
+	}
+	all := &Config{Page: c.Page, To: slices.Clone(c.To)}
+	for _, r := range receivers {
+		all.To = append(all.To, r.Entry())
+	}
+	return all
+}
+
+// Unnotified returns the severities of incidents that no receiver takes.
+func (c *Config) Unnotified() []Category {
+	return slices.DeleteFunc([]Category{Critical, Warning}, func(about Category) bool {
+		return slices.ContainsFunc(c.To, func(r Route) bool { return slices.Contains(r.About, about) })
+	})
 }
 
 // Text returns the text that the configuration was parsed from.
@@ -133,13 +199,14 @@ func (c *Config) Text() string { return c.text }
 // Routes lists the receivers. Each recipient of mail is one, so that a refused address neither
 // silences the others nor has them told twice.
 func (c *Config) Routes() (out []Route) {
+	seen := map[string]bool{}
 	add := func(r Route) {
-		if !slices.ContainsFunc(out, func(o Route) bool { return o.Digest() == r.Digest() }) {
-			out = append(out, r)
+		if id := r.Digest(); !seen[id] {
+			seen[id], out = true, append(out, r)
 		}
 	}
 	for _, r := range c.To {
-		if r.Webhook != "" {
+		if r.Webhook != "" || r.Telegram != nil {
 			add(r)
 		}
 		for _, r.recipient = range r.Mail {
@@ -178,11 +245,16 @@ func Read(file string) (*Config, error) {
 func Parse(file string, raw []byte) (*Config, error) {
 	c := new(Config)
 	if err := yaml.UnmarshalWithOptions(raw, c, yaml.Strict()); err != nil {
-		return nil, workload.Errorf(workload.Invalid, "%s: %s", file, yaml.FormatError(err, false, true))
+		// The error does not show the file's lines, as they may hold a secret.
+		unreadable := workload.Errorf(workload.Invalid, "%s: %s", file, yaml.FormatError(err, false, false))
+		if strings.Contains(strings.ToLower(string(raw)), "telegram") {
+			unreadable.Next = telegramSpelling
+		}
+		return nil, unreadable
 	}
 	c.text = string(raw)
 	if len(c.To) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "%s names no receiver", file).Hint("list the receivers under the key to: docs/admin/monitoring.md#notifications")
+		return nil, workload.Errorf(workload.Invalid, "%s names no receiver", file).Hint("list the receivers under the key to: docs/admin/alerts.md#receivers-in-a-file")
 	}
 	if c.Page != "" {
 		if _, err := parseURL(c.Page); err != nil {
@@ -211,16 +283,25 @@ func parseURL(text string) (*url.URL, error) {
 func (r *Route) check() error {
 	bad := func(format string, args ...any) error { return workload.Errorf(workload.Invalid, format, args...) }
 	switch {
+	case strings.EqualFold(r.As, "telegram"):
+		return workload.Errorf(workload.Invalid, "as: Telegram is no format of a webhook, and has a key of its own").Hint(telegramSpelling)
+	case r.Telegram != nil:
+		if r.Webhook != "" || r.As != "" || len(r.Mail) > 0 || r.Owners || r.Domain != "" || r.hasMailKeys() {
+			return bad("telegram needs an entry of its own, with only about and every beside it")
+		}
+		if err := r.Telegram.check(); err != nil {
+			return bad("telegram.%w", err)
+		}
 	case r.Owners && (r.Webhook != "" || len(r.Mail) > 0 || len(r.About) > 0):
 		return bad("owners needs an entry of its own, without webhook, mail and about")
 	case r.Domain != "" && !r.Owners:
 		return bad("domain belongs to owners")
 	case r.Webhook == "" && len(r.Mail) == 0 && !r.Owners:
-		return bad("give webhook or mail, or owners: true")
+		return bad("give webhook, mail or telegram, or owners: true")
 	case r.Webhook != "" && len(r.Mail) > 0:
 		return bad("give webhook or mail, and an entry to each")
 	case r.Webhook != "":
-		if r.From != "" || r.Server != "" || r.User != "" || r.PasswordFile != "" || r.OAuth != nil || r.Hello != "" {
+		if r.hasMailKeys() {
 			return bad("from, server, hello, user, passwordFile and oauth belong to mail")
 		}
 		u, err := parseURL(r.Webhook)
@@ -242,7 +323,7 @@ func (r *Route) check() error {
 				return bad("%q is not an address of mail (from and mail need one)", a)
 			}
 		}
-		if host, port, err := net.SplitHostPort(r.Server); err != nil || host == "" || port == "" {
+		if !isHostPort(r.Server) {
 			return bad("server: %q is not host:port, such as smtp.example.org:587", r.Server)
 		}
 		if r.PasswordFile != "" && r.OAuth != nil {
@@ -251,7 +332,7 @@ func (r *Route) check() error {
 		if (r.User == "") != (r.PasswordFile == "" && r.OAuth == nil) {
 			return bad("user and passwordFile go together, or user and oauth")
 		}
-		if strings.ContainsFunc(r.Hello, func(c rune) bool { return c <= ' ' || c > '~' }) {
+		if !isWord(r.Hello) {
 			return bad("hello: %q is not the name of a host", r.Hello)
 		}
 		if o := r.OAuth; o != nil {
@@ -269,21 +350,41 @@ func (r *Route) check() error {
 		}
 		r.About, r.Every = []Category{Jobs}, cmp.Or(r.Every, ownersEvery)
 	}
-	if len(r.About) == 0 {
-		r.About = []Category{Critical, Warning, Orders}
+	return checkSchedule(&r.About, &r.Every)
+}
+
+func (r Route) hasMailKeys() bool {
+	return r.From != "" || r.Server != "" || r.User != "" || r.PasswordFile != "" || r.OAuth != nil || r.Hello != ""
+}
+
+func isHostPort(server string) bool {
+	host, port, err := net.SplitHostPort(server)
+	return err == nil && host != "" && port != ""
+}
+
+// isWord reports whether a text is printable ASCII without spaces.
+func isWord(text string) bool {
+	return !strings.ContainsFunc(text, func(c rune) bool { return c <= ' ' || c > '~' })
+}
+
+// checkSchedule checks what a receiver is told and how often, and fills in the defaults.
+func checkSchedule(about *[]Category, every *time.Duration) error {
+	if len(*about) == 0 {
+		*about = []Category{Critical, Warning, Orders}
 	}
-	for _, a := range r.About {
+	for _, a := range *about {
 		if !slices.Contains(abouts, a) {
-			return bad("about: %q is not one of critical, warning, orders, jobs", a)
+			return invalid("about", "%.20q is not one of critical, warning, orders, jobs", a)
 		}
 	}
-	if r.Every == 0 {
-		r.Every = defaultInterval
-	}
-	if r.Every < minInterval {
-		return bad("every: %s is less than %s", r.Every, minInterval)
+	if *every = cmp.Or(*every, defaultInterval); *every < minInterval {
+		return invalid("every", "%s is less than %s", *every, minInterval)
 	}
 	return nil
+}
+
+func invalid(field, format string, args ...any) *workload.Error {
+	return workload.FieldErrorf(workload.Invalid, field, format, args...)
 }
 
 // formatOf recognizes the common chats by their hosts. Others get JSON.

@@ -2,12 +2,13 @@ package notify
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"errors"
+	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/workload"
@@ -20,52 +21,110 @@ const (
 	ConnectTimeout = 7 * time.Second
 )
 
-var dialer = &net.Dialer{Timeout: ConnectTimeout}
-
 // Sender delivers messages in the name of Cluster.
 type Sender struct {
 	Cluster, Page string
+	// OwnPage is this server's dashboard. Messages to a Receiver link to it if no other address is known.
+	OwnPage string
 }
 
-// client follows no redirection: a message goes where it was addressed.
-var client = &http.Client{Timeout: SendTimeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext, DisableKeepAlives: true},
-	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-
-// Send delivers a message to one of Config.Routes. Its errors never hold a webhook's address, which
-// is a secret. Their kind is NotFound if a mail server permanently refuses the recipient.
+// Send delivers a message to one of Config.Routes. Its errors name the route, wrap the cause, and hold no secret.
+// Their kind is NotFound if a mail server permanently refuses the recipient. Their Wait is the pause that Telegram asks for.
 func (s Sender) Send(ctx context.Context, r Route, m Message) error {
 	ctx, cancel := context.WithTimeout(ctx, SendTimeout)
 	defer cancel()
-	if r.Webhook != "" {
-		return s.post(ctx, r, m)
+	if !r.inFile() {
+		s.Page = cmp.Or(s.Page, r.page, s.OwnPage)
 	}
-	return s.mail(ctx, r, m)
+	var err error
+	name := r.Name()
+	switch {
+	case r.Telegram != nil:
+		err = s.telegram(ctx, r, m)
+	case r.Webhook != "":
+		err = s.webhook(ctx, r, m)
+	default:
+		name += " by " + r.Server
+		err = s.mail(ctx, r, m)
+	}
+	if err == nil {
+		return nil
+	}
+	named := workload.Errorf(workload.KindOf(err), "%s: %w", name, err)
+	named.Wait = workload.WaitOf(err)
+	return named
 }
 
-func (s Sender) post(ctx context.Context, r Route, m Message) error {
+// TestMessage returns the message with which people try a route.
+func TestMessage(r Route, now time.Time) Message {
+	return Message{Notices: []Notice{{ID: fmt.Sprint("test@", now.UnixMilli()), Key: "test", About: r.About[0], At: now.UnixMilli(),
+		Title: "a test of notifications", Text: fmt.Sprintf("Nothing happened. You are notified of: %v", r.About)}}}
+}
+
+// maxWebhookReply is how many bytes of a webhook's reply are read.
+const maxWebhookReply = 4 << 10
+
+func (s Sender) webhook(ctx context.Context, r Route, m Message) error {
 	data, err := payload(r.As, s.Cluster, s.Page, m)
 	if err != nil {
 		return err
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.Webhook, bytes.NewReader(data))
+	status, reply, err := r.network().post(ctx, r.Webhook, m.ID(), data, maxWebhookReply)
+	if err != nil || status/100 == 2 {
+		return err
+	}
+	said := ""
+	if r.inFile() { // An admin could otherwise read the servers' own network through a receiver.
+		said = quote(string(reply), secretsOfURL(r.Webhook)...)
+	}
+	return failure("it answers %s%s", statusText(status), said).Hint("%s", webhookAdvice(r, status))
+}
+
+// post sends JSON, and returns the status and the first bytes of the reply. id may be empty.
+func (n network) post(ctx context.Context, address, id string, data []byte, limit int64) (status int, reply []byte, err error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(data))
 	if err != nil {
-		return workload.Errorf(workload.Invalid, "%s: invalid URL", r.Name())
+		return 0, nil, workload.Errorf(workload.Invalid, "invalid URL")
 	}
 	req.Header.Set("Content-Type", "application/json")
-	// The header is not Idempotency-Key, because net/http would then repeat the request by itself.
-	req.Header.Set("Sluice-Message-Id", m.ID())
 	req.Header.Set("User-Agent", "sluice")
-	res, err := client.Do(req)
+	if id != "" { // The header is not Idempotency-Key, because net/http would then repeat the request by itself.
+		req.Header.Set("Sluice-Message-Id", id)
+	}
+	res, err := n.client.Do(req)
 	if err != nil {
-		if u, ok := errors.AsType[*url.Error](err); ok {
-			err = u.Err
-		}
-		return workload.Errorf(workload.Unavailable, "%s: %w", r.Name(), err)
+		return 0, nil, explainNetwork(err)
 	}
 	defer res.Body.Close()
-	said, _ := io.ReadAll(io.LimitReader(res.Body, 200)) // A partial body is enough for the error.
-	if res.StatusCode/100 != 2 {
-		return workload.Errorf(workload.Unavailable, "%s answers %s: %s", r.Name(), res.Status, sanitize(string(said)))
+	reply, _ = io.ReadAll(io.LimitReader(res.Body, limit)) // The status stands even if the body breaks off.
+	return res.StatusCode, reply, nil
+}
+
+// statusText ignores the receiver's own wording, which may echo the URL.
+func statusText(status int) string {
+	return strings.TrimSpace(fmt.Sprint(status, " ", http.StatusText(status)))
+}
+
+// secretsOfURL returns all that follows the host, and the login in front of it.
+func secretsOfURL(address string) []string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return []string{address}
 	}
-	return nil
+	password, _ := u.User.Password()
+	return []string{strings.TrimPrefix(u.RequestURI(), "/"), strings.TrimPrefix(u.Path, "/"), u.User.Username(), password}
+}
+
+func webhookAdvice(r Route, status int) string {
+	switch {
+	case isTelegramURL(r.Webhook):
+		return telegramSpelling
+	case status/100 == 3:
+		return "Sluice follows no redirection: give the final URL"
+	case status == http.StatusUnauthorized || status == http.StatusForbidden || status == http.StatusNotFound || status == http.StatusGone:
+		return "the webhook was removed, or its URL is incomplete: copy it again from the service"
+	case status == http.StatusTooManyRequests || status/100 == 5:
+		return "the service is busy or down: try again later"
+	}
+	return "check that the service takes the format " + r.As
 }

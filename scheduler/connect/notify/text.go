@@ -65,10 +65,12 @@ func body(page string, notices []Notice, lost int) string {
 		fmt.Fprintf(&b, "%d older notices were left out: they could not be delivered.\n", lost)
 	}
 	if page != "" {
-		fmt.Fprintf(&b, "%s\n", strings.TrimSuffix(page, "/")+"/incidents")
+		fmt.Fprintf(&b, "%s\n", linkTo(page))
 	}
 	return b.String()
 }
+
+func linkTo(page string) string { return strings.TrimSuffix(page, "/") + "/incidents" }
 
 // slackText escapes Slack's three control characters. Otherwise <!channel> would alert everybody.
 var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
@@ -97,7 +99,11 @@ func payload(form, cluster, page string, m Message) ([]byte, error) {
 			"content": map[string]any{"$schema": "http://adaptivecards.io/schemas/adaptive-card.json", "type": "AdaptiveCard", "version": "1.2",
 				"body": []any{block(title, "bolder"), block(text, "default")}}}}})
 	}
-	return json.Marshal(map[string]any{"id": m.ID(), "cluster": cluster, "subject": title, "notices": notices, "left_out": lost})
+	fields := map[string]any{"id": m.ID(), "cluster": cluster, "subject": title, "notices": notices, "left_out": lost}
+	if page != "" {
+		fields["link"] = linkTo(page)
+	}
+	return json.Marshal(fields)
 }
 
 // teamsText keeps lines apart and prevents links in user text, because a card renders some
