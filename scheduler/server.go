@@ -3,6 +3,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/api/admin"
 	"github.com/sluice-project/sluice/scheduler/api/metrics"
+	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/auth/login"
 	"github.com/sluice-project/sluice/scheduler/connect/notify"
 	"github.com/sluice-project/sluice/scheduler/connect/tracing"
@@ -156,6 +158,7 @@ type Server struct {
 	metrics   *metrics.Metrics
 	operator  api.Operator
 	file      *policyfile.Service
+	receivers *alarms.Receivers
 	alarms    *alarms.Service
 	admin     *admin.Service
 	listeners *listeners.Service
@@ -237,6 +240,7 @@ func (s *Server) make() error {
 	s.rounds = rounds.New(s.env, s.cluster, observe)
 	s.sessions = sessions.New(s.env, sessions.Config{Keys: s.keys, Touched: s.machine.Touched, Count: count}, s.cluster)
 	s.authority = authority.New(s.env, s.cluster, s.sessions, s.keys, shared.login)
+	s.receivers = alarms.NewReceivers(s.env.Cluster, s.cluster, s.keys, shared.notifications, s.linkedPage)
 	s.whatIf = whatif.New(s.core())
 	s.draws = metering.NewRecorder(s.core(), conf.Log)
 	s.grid = grid.New(s.env, s.cluster, s.keys, s.draws.GridSamples)
@@ -246,7 +250,7 @@ func (s *Server) make() error {
 	s.file = policyfile.New(s.env, s.cluster, s.policy.Policy(), s.operator.ApplyFile, conf.PolicyFile)
 	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Services: s.sessions,
 		Sessions: s.sessions.Connected, Host: s.host, Holdings: s.copier.Holdings, Panics: s.env.Panics})
-	s.alarms = alarms.New(s.env, s.cluster, s.operator.Incidents, shared.notifications)
+	s.alarms = alarms.New(s.env, s.cluster, s.operator.Incidents, s.receivers)
 	s.recorder = &trends.Recorder{Fleet: s.core(), Summary: s.draws.Summary, Incidents: s.operator.Incidents, Group: s.cluster, Logger: s.env.Logger}
 	s.copier.Add(inventory.Trends, s.recorder)
 	s.admin = admin.New(s.env, s.cluster, s.record, s.authority, s.policy, s.copier)
@@ -258,7 +262,7 @@ func (s *Server) make() error {
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions, Store: s.policy,
 		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings, s.env.Panics, s.data,
 			s.copier, s.file},
-		Duties: []part.Loop{s.policy.Lead, s.rounds.Lead, s.sessions.Lead, s.runDuties, s.alarms.Lead, checks, s.settings.After(s.record.Lead), s.grid.Lead,
+		Duties: []part.Loop{s.policy.Lead, s.rounds.Lead, s.sessions.Lead, s.runDuties, s.settings.After(s.alarms.Lead), checks, s.settings.After(s.record.Lead), s.grid.Lead,
 			s.env.Panics.Restarting("store", s.settings.After(s.data.Lead))},
 	})
 	return nil
@@ -398,7 +402,14 @@ func (s *Server) Close() error {
 // core gives the API each part that it reads.
 func (s *Server) core() api.Core {
 	return api.Core{Log: s.cluster, Members: s.cluster, Records: s.record, Policies: s.policy, Prices: s.prices, Rounds: s.rounds, Sessions: s.sessions, Keys: s.authority,
-		WhatIf: s.whatIf, Draws: s.draws, Trends: &s.trends, Services: s.sessions, Panics: s.env.Panics, Code: s.code, Data: s.data, UnreadableFiles: s.cluster.UnreadableFiles}
+		WhatIf: s.whatIf, Draws: s.draws, Trends: &s.trends, Services: s.sessions, Panics: s.env.Panics, Code: s.code, Data: s.data, UnreadableFiles: s.cluster.UnreadableFiles,
+		Receivers: s.receivers}
+}
+
+// linkedPage is the dashboard's address in a notification that knows no other.
+func (s *Server) linkedPage() string {
+	path, _ := rest.CleanPath(s.conf.Path) // listen has checked it.
+	return cmp.Or(s.conf.Login.URL, s.PageURL()+path)
 }
 
 // newestBackup returns the log index of the newest backup that a reachable server has taken.

@@ -99,9 +99,12 @@ func (c Config) storeFlags() settings.Flags[datastore.Location, datastore.Locati
 // notifyFlags keeps the text of the file. Servers compare its meaning, so that comments may differ.
 func (c Config) notifyFlags() settings.Flags[*notify.Config, string] {
 	own := cmp.Or(c.Notify, &notify.Config{})
+	if slices.Contains(c.Off, SettingNotifications) {
+		own = notify.TurnedOff()
+	}
 	open := func(text string) (*notify.Config, error) {
 		if text == "" {
-			return &notify.Config{}, nil
+			return notify.TurnedOff(), nil
 		}
 		return notify.Parse("the cluster's notifications", []byte(text))
 	}

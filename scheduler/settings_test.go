@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"encoding/json"
 	"path/filepath"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/connect/notify"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
 	"github.com/sluice-project/sluice/scheduler/store/backup/place"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/wait"
 )
 
@@ -51,4 +53,24 @@ func TestNotificationsAreKeptByTheirText(t *testing.T) {
 	if off := (Config{Off: []string{SettingNotifications}}).notifyFlags().Kept; off == nil || *off != "" {
 		t.Errorf("turned off: got %v, want an empty text", off)
 	}
+}
+
+func TestNotifyNoneHoldsOnEveryServer(t *testing.T) {
+	t.Parallel()
+	none := Config{Off: []string{SettingNotifications}}.notifyFlags()
+	others, err := Config{}.notifyFlags().Open(*none.Kept)
+	expect.NoError(t, err)
+	expect.Equal(t, "off on its own server, on another, and without a flag",
+		[]bool{none.Own.Off(), others.Off(), Config{}.notifyFlags().Own.Off()}, []bool{true, true, false})
+}
+
+// Another form would make an upgraded server's unchanged file differ from the cluster's.
+func TestAFilesMeaningHasItsReleasedForm(t *testing.T) {
+	t.Parallel()
+	own, err := notify.Parse("notify.yaml", []byte("to: [{webhook: 'https://chat.example.org/x', about: [jobs]}]"))
+	expect.NoError(t, err)
+	got, err := json.Marshal(Config{Notify: own}.notifyFlags().Shared(""))
+	expect.NoError(t, err)
+	expect.Equal(t, "the compared form", string(got), `{"Page":"","To":[{"Webhook":"https://chat.example.org/x","As":"json","Mail":null,`+
+		`"Owners":false,"Domain":"","From":"","Server":"","User":"","PasswordFile":"","OAuth":null,"Hello":"","About":["jobs"],"Every":300000000000}]}`)
 }

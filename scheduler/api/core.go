@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/alarms"
 	"github.com/sluice-project/sluice/scheduler/parts/metering"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
@@ -50,6 +51,8 @@ type Core struct {
 	Services leader.ServiceReports
 	Code     Code
 	Data     Data
+	// Receivers is nil in a simulation, which notifies nobody.
+	Receivers *alarms.Receivers
 	// UnreadableFiles returns the servers that cannot read each path. It may be nil.
 	UnreadableFiles func(ctx context.Context, paths []string) map[string][]string
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/auth/login"
 	"github.com/sluice-project/sluice/scheduler/auth/seal"
 	"github.com/sluice-project/sluice/scheduler/connect/feed"
+	"github.com/sluice-project/sluice/scheduler/connect/notify"
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/verify"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
@@ -23,6 +24,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/model/tariff"
+	"github.com/sluice-project/sluice/scheduler/parts/alarms"
 	"github.com/sluice-project/sluice/scheduler/parts/metering"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
@@ -518,7 +520,8 @@ func working(t *testing.T) (*fake, sluicev1.OperatorServer) {
 
 // core has the fake stand in for every part.
 func (f *fake) core() Core {
-	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f), metering.NewRecorder(f, quiet()), &trends.Store{}, reports{}, f, fakeStore{}, nil}
+	receivers := alarms.NewReceivers("test", f, f, part.Fixed(&notify.Config{}), func() string { return "" })
+	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f), metering.NewRecorder(f, quiet()), &trends.Store{}, reports{}, f, fakeStore{}, receivers, nil}
 }
 
 type fakeStore struct{ Data }

@@ -85,6 +85,8 @@ var deeds = map[string][]deed{
 	"RotateSecrets": {{}},
 	"RemoveTenant":  {{"other", `{"name":"other"}`, "admin", ""}},
 
+	"ListReceivers": {{}}, "SetReceiver": {{}}, "DeleteReceiver": {{}}, "TestReceiver": {{}}, "FindTelegramChats": {{}},
+
 	"ApplyService": {
 		{"a new one of research", `{"document":"{kind: Service, name: new, tenant: research, job: {gang: {gpus: 1}, run: {command: [x]}}, serve: {load: [n]}}"}`, "mate lead both held operator admin", ""},
 		{"over that of mate", `{"document":"{kind: Service, name: chat, tenant: research, job: {gang: {gpus: 1}, run: {command: [x]}}, serve: {load: [n]}}"}`, ofMate, ""},

@@ -32,12 +32,18 @@ func digestRequests(ctx context.Context, req any, info *grpc.UnaryServerInfo, ne
 			m.ProtoReflect().Clear(f)
 		}
 	}
-	if secret, ok := m.(*sluicev1.SetSecretRequest); ok { // a plain digest would let readers of the log guess the value
-		o, ours := info.Server.(*operator)
+	o, ours := info.Server.(*operator)
+	switch m := m.(type) { // A plain digest would let readers of the log guess the secret.
+	case *sluicev1.SetSecretRequest:
 		if !ours {
 			return next(ctx, req)
 		}
-		secret.Value = o.core.Seal().Digest(secret.GetValue())
+		m.Value = o.core.Seal().Digest(m.GetValue())
+	case *sluicev1.SetReceiverRequest:
+		if !ours {
+			return next(ctx, req)
+		}
+		m.Secret = base64.RawURLEncoding.EncodeToString(o.core.Seal().Digest([]byte(m.GetSecret())))
 	}
 	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
 	if err != nil {

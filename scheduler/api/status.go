@@ -28,6 +28,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 		AllMining: &sluicev1.MoneyPerHour{}, AllParked: &sluicev1.MoneyPerHour{},
 	}
 	o.describeGroup(ctx, m)
+	o.addUnnotified(ctx, m)
 	if info.Round != nil {
 		mining, parked := info.Round.Board.Counterfactuals()
 		m.AllMining, m.AllParked = perHour(mining.Revenue(), mining.Cost()), perHour(parked.Revenue(), parked.Cost())

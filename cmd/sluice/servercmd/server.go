@@ -99,7 +99,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&conf.Raft, "raft", "127.0.0.1:7071", "address for Raft traffic from the other servers")
 	f.StringVar(&conf.Path, "base-path", "", "URL path under which a reverse proxy serves the dashboard, such as /sluice/")
 	f.StringSliceVar(&conf.Origins, "origins", nil, "web origins that may call the REST API with a token (CORS), such as https://dash.example.org; * for all")
-	f.StringVar(&notices, "notify", "", "file with the receivers of notifications about incidents, overrides and jobs, or none; the cluster remembers this setting")
+	f.StringVar(&notices, "notify", "", "file with the receivers of notifications about incidents, overrides and jobs, or none to silence those of Settings too; the cluster remembers this setting")
 	f.StringVar(&backups, "backup-to", "", "folder or s3:https://HOST/BUCKET/PREFIX for automatic backups, or none; the cluster remembers this setting")
 	command.DurationVar(f, &conf.Backup.Every, "backup-every", 24*time.Hour, "interval between automatic backups")
 	f.IntVar(&conf.Backup.Keep, "backup-keep", 14, "number of automatic backups to keep")

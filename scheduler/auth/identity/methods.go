@@ -185,6 +185,12 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Operator/DeleteSecret":  submitters,
 	"/sluice.v1.Operator/RotateSecrets": {Admin},
 
+	"/sluice.v1.Operator/ListReceivers":     {Operator, Admin},
+	"/sluice.v1.Operator/SetReceiver":       {Admin},
+	"/sluice.v1.Operator/DeleteReceiver":    {Admin},
+	"/sluice.v1.Operator/TestReceiver":      {Admin},
+	"/sluice.v1.Operator/FindTelegramChats": {Admin},
+
 	"/sluice.v1.Operator/RemoveTenant": {Admin},
 
 	"/sluice.v1.Operator/ListIncidents": readers,

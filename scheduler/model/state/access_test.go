@@ -149,6 +149,25 @@ func TestASettingChangesOnlyFromItsLastValue(t *testing.T) {
 	expect.Equal(t, "settings", c.s.Settings, nil)
 }
 
+func TestReceiversHaveVersionsAndALimit(t *testing.T) {
+	c := founded(t)
+	set := func(name string, over uint64) Command {
+		return Command{Setting: &SettingChanged{Name: ReceiverSetting(name), Sealed: []byte("x"), Over: over}}
+	}
+	c.replans(Command{Setting: &SettingChanged{Name: "backups", Sealed: []byte("x")}})
+	for i := range MaxReceivers {
+		c.replans(set(string(rune('a'+i)), 0))
+	}
+	version := c.s.Settings[ReceiverSetting("a")].Index
+	c.refuses("which is the limit", set("more", 0))
+	c.refuses("exists already", set("a", 0))
+	c.replans(set("a", version))
+	c.refuses("changed the receiver a meanwhile", set("a", version))
+	c.refuses("there is no receiver gone", set("gone", version))
+	c.refuses("there is no receiver gone", Command{Setting: &SettingChanged{Name: ReceiverSetting("gone")}})
+	expect.Equal(t, "the first receivers", c.s.Receivers()[:2], []string{"a", "b"})
+}
+
 func TestWhatATenantHolds(t *testing.T) {
 	c := founded(t, `{kind: Tenant, name: red}`)
 	job := c.submit("j", 1, ofRed)

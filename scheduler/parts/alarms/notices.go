@@ -19,22 +19,28 @@ import (
 const noticesEvery = 5 * time.Second
 
 // notify is a duty of the leader. It goes on from the outbox in the log, and keeps that up to date.
-func (s *Service) notify(ctx context.Context, conf *notify.Config) error {
-	if len(conf.To) == 0 {
-		return nil
-	}
+// It takes up changed receivers without a restart, which would cut off the messages to all others.
+func (s *Service) notify(ctx context.Context) error {
 	defer s.trouble.Store(nil)
+	defer s.receivers.failing.Store(nil)
 	v := s.log.View()
-	box := newOutbox(conf.Routes(), v)
-	box.owners = conf.Owners()
-	if !v.Has(state.FeatureOutbox) {
-		box.assumeSent(v, s.activeNotices(ctx, v), part.Wall())
-	}
+	box, assumed := newOutbox(v), v.Has(state.FeatureOutbox)
 	return s.sendLoop(ctx, box, func() []delivery {
+		conf := s.receivers.Config()
 		v, wall := s.log.View(), part.Wall()
-		box.observe(s.activeNotices(ctx, v), wall)
+		box.configure(conf, v)
+		var active []notify.Notice
+		if len(conf.To) > 0 { // The search costs time in a large fleet.
+			active = s.activeNotices(ctx, v)
+			if !assumed {
+				box.assumeSent(v, active, wall)
+				assumed = true
+			}
+		}
+		box.observe(active, wall)
 		due := box.due(v, wall)
 		s.trouble.Store(new(box.trouble(wall)))
+		s.receivers.failing.Store(new(box.failing()))
 		s.saveOutbox(ctx, box) // first: the next leader has to repeat a letter under the same ids
 		return due
 	})
@@ -43,16 +49,13 @@ func (s *Service) notify(ctx context.Context, conf *notify.Config) error {
 // Run makes a server that finds no leader report that itself, since no leader can.
 func (s *Service) Run(ctx context.Context) error { return s.notifying(s.reportNoLeader)(ctx) }
 
-func (s *Service) reportNoLeader(ctx context.Context, conf *notify.Config) error {
-	routes := conf.Routes()
-	if len(routes) == 0 {
-		return nil
-	}
+func (s *Service) reportNoLeader(ctx context.Context) error {
 	none := state.New().View()
-	box := newOutbox(routes, none)
+	box := newOutbox(none)
 	return s.sendLoop(ctx, box, func() []delivery {
+		box.configure(s.receivers.Config(), none)
 		var now []notify.Notice
-		if s.log.Headless(ctx) {
+		if len(box.receivers) > 0 && s.log.Headless(ctx) {
 			now = append(now, notify.Notice{Key: "incident/no-leader/" + s.Self, About: notify.Critical, Title: s.Self + ": " + string(incident.NoLeader),
 				Text: "Server " + s.Self + " finds no leader. Unless it alone is cut off, nothing is decided, and nodes follow their last orders", Next: "sluice doctor"})
 		}
@@ -80,7 +83,7 @@ func (s *Service) sendLoop(ctx context.Context, box *outbox, look func() []deliv
 		for _, l := range due {
 			sending.Go(func() {
 				var err error
-				if bug := s.Panics.Do("notifications", func() { err = s.deliver(ctx, l.receiver.Route, l.Message) }); bug != nil {
+				if bug := s.Panics.Do("notifications", func() { err = s.deliver(ctx, l.route, l.Message) }); bug != nil {
 					err = bug
 				}
 				select {

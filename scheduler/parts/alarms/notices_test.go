@@ -31,7 +31,10 @@ func newOffice(t *testing.T, about ...notify.Category) *office {
 	return o
 }
 
-func (o *office) elect() { o.box = newOutbox([]notify.Route{o.route}, o.st.View()) }
+func (o *office) elect() {
+	o.box = newOutbox(o.st.View())
+	o.box.configure(&notify.Config{To: []notify.Route{o.route}}, o.st.View())
+}
 
 // pass lets time go by, and checks the messages of that time, each as a line.
 func (o *office) pass(d time.Duration, want ...string) {

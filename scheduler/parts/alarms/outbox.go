@@ -65,22 +65,49 @@ type receiver struct {
 type delivery struct {
 	notify.Message
 	receiver *receiver
+	route    notify.Route // The receiver may be edited while the message is under way.
 	states   map[string]state.AlertStatus
 	served   state.Route // It is the route's state after a successful delivery.
 }
 
-func newOutbox(routes []notify.Route, v *state.View) *outbox {
+// newOutbox continues the outbox of the log. It has no receiver before configure.
+func newOutbox(v *state.View) *outbox {
 	o := &outbox{Outbox: state.Outbox{Matters: map[string]state.Alert{}, Routes: map[string]state.Route{}}}
 	maps.Copy(o.Matters, v.Outbox.Matters)
-	for _, r := range routes {
-		d := &receiver{Route: r, id: r.Digest()}
-		served, known := v.Outbox.Routes[d.id]
-		if n := len(v.Finished); !known && n > 0 { // a new route hears of no past job
+	maps.Copy(o.Routes, v.Outbox.Routes)
+	return o
+}
+
+// configure gives the outbox its present receivers. Those that stay keep their progress, their pause after a failure, and
+// any message that is under way.
+func (o *outbox) configure(conf *notify.Config, v *state.View) {
+	former, kept := map[string]*receiver{}, map[string]state.Route{}
+	for _, d := range o.receivers {
+		former[d.id] = d
+	}
+	sameOwners := reflect.DeepEqual(o.owners, conf.Owners())
+	owners := slices.DeleteFunc(o.receivers, func(d *receiver) bool { return !d.Owners || !sameOwners })
+	o.receivers, o.owners = nil, conf.Owners()
+	for _, r := range conf.Routes() {
+		id := r.Digest()
+		d := cmp.Or(former[id], &receiver{id: id})
+		served, known := o.Routes[id]
+		beginsJobs := former[id] != nil && !slices.Contains(d.About, notify.Jobs) && slices.Contains(r.About, notify.Jobs)
+		if n := len(v.Finished); n > 0 && (!known || beginsJobs) { // Nobody hears of the jobs that ended before they asked.
 			served.Job, served.Ended = v.Finished[n-1], v.Jobs.At(v.Finished[n-1]).Ended
 		}
-		o.receivers, o.Routes[d.id] = append(o.receivers, d), served
+		if !reflect.DeepEqual(d.Route, r) { // The edit may be the repair, so the next attempt does not wait.
+			d.Route, d.err, d.tries = r, nil, 0
+		}
+		o.receivers, kept[id] = append(o.receivers, d), served
 	}
-	return o
+	for _, d := range owners {
+		o.receivers = append(o.receivers, d)
+		if served, known := o.Routes[d.id]; known {
+			kept[d.id] = served
+		}
+	}
+	o.Routes = kept
 }
 
 // assumeSent replaces the stored outbox in a cluster that was not raised, which has none. Orders and known
@@ -176,6 +203,7 @@ func (o *outbox) due(v *state.View, wall workload.Instant) (out []delivery) {
 				retry = firstRetry
 			}
 		}
+		retry = max(retry, workload.WaitOf(d.err))
 		if !ripe || within(o.Routes[d.id].Sent, every, wall) || (d.tries > 0 && within(d.tried, retry, wall)) {
 			continue
 		}
@@ -198,7 +226,7 @@ func within(from workload.Instant, span time.Duration, wall workload.Instant) bo
 
 // compose gathers a route's pending notices. ripe reports whether any has waited long enough.
 func (o *outbox) compose(d *receiver, v *state.View, wall workload.Instant) (l delivery, ripe bool) {
-	l = delivery{receiver: d, states: map[string]state.AlertStatus{}, served: o.Routes[d.id]}
+	l = delivery{receiver: d, route: d.Route, states: map[string]state.AlertStatus{}, served: o.Routes[d.id]}
 	for key, m := range o.Matters { // sorted below
 		if _, stands := o.now[key]; d.isPending(key, m) && (m.Ripe || stands) {
 			l.Notices, ripe = append(l.Notices, o.notice(d, key, m)), ripe || m.Ripe
@@ -296,6 +324,16 @@ func (o *outbox) trouble(wall workload.Instant) workload.Condition {
 		}
 	}
 	return workload.Condition{}
+}
+
+// failing lists the routes whose last attempt has failed.
+func (o *outbox) failing() (routes []failedRoute) {
+	for _, d := range o.receivers {
+		if d.tries > 0 {
+			routes = append(routes, failedRoute{d.Route, d.err})
+		}
+	}
+	return routes
 }
 
 // changes are the commands that make the log's outbox this one.

@@ -10,7 +10,6 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/connect/notify"
 	"github.com/sluice-project/sluice/scheduler/model/state"
-	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -18,10 +17,8 @@ import (
 func TestOwnersHearOfTheirIdleJobs(t *testing.T) {
 	st, wall := state.New(), workload.Instant(1_800_000_000_000)
 	var box *outbox
-	elect := func() {
-		box = newOutbox(nil, st.View())
-		box.owners = &notify.Route{Owners: true, Domain: "example.org", About: []notify.Category{notify.Jobs}, Every: time.Minute}
-	}
+	conf := routesOf(notify.Route{Owners: true, Domain: "example.org", About: []notify.Category{notify.Jobs}, Every: time.Minute})
+	elect := func() { box = newOutbox(st.View()) }
 	job := func(id workload.JobID, owner string, until workload.Instant) {
 		a := state.Attempt{Number: 1, Phase: workload.Running}
 		a.IdleUntil = until
@@ -32,6 +29,7 @@ func TestOwnersHearOfTheirIdleJobs(t *testing.T) {
 		t.Helper()
 		var got []string
 		for end := wall.Add(3 * time.Minute); wall < end; wall = wall.Add(noticesEvery) {
+			box.configure(conf, st.View())
 			box.observe(append(idleNotices(st.View()), matter("hall", notify.Critical)), wall)
 			for _, l := range box.due(st.View(), wall) {
 				for _, n := range l.Notices {
@@ -73,10 +71,11 @@ func TestOwnersHearOfTheirIdleJobs(t *testing.T) {
 func TestAnotherServerWritesToAnOwner(t *testing.T) {
 	var wrote []string
 	owners := notify.Route{Owners: true, Domain: "example.org"}
-	s := &Service{conf: part.Fixed(&notify.Config{To: []notify.Route{owners}}), send: func(_ context.Context, r notify.Route, _ notify.Message) error {
+	s := &Service{receivers: newDesk(routesOf(owners)).Receivers}
+	s.receivers.send = func(_ context.Context, r notify.Route, _ notify.Message) error {
 		wrote = append(wrote, r.Name())
 		return nil
-	}}
+	}
 	ann, _ := owners.For("ann")
 	for owner, known := range map[string]bool{"ann": true, "bob": false} {
 		_, err := s.Relay().Notify(t.Context(), &sluicev1.NotifyRequest{Route: ann.Digest(), Message: fmt.Appendf(nil, `{"notices":[{"owner":%q}]}`, owner)})

@@ -7,18 +7,17 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/connect/notify"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 )
 
 func TestNotificationsRestartAfterAPanic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &Service{conf: part.Fixed(&notify.Config{})}
+		s := &Service{}
 		s.Panics = &part.Panics{Logger: slog.New(slog.DiscardHandler)}
 		ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
 		defer cancel()
 		runs := 0
-		s.notifying(func(context.Context, *notify.Config) error {
+		s.notifying(func(context.Context) error {
 			runs++
 			panic("bug")
 		})(ctx)

@@ -15,9 +15,9 @@ import (
 // deliver sends a message from this server, and else has the others try in turn. A server whose
 // network is broken is the usual cause of both an alarm and its failure. The error is this server's.
 func (s *Service) deliver(ctx context.Context, r notify.Route, m notify.Message) error {
-	own := s.send(ctx, r, m)
-	if own == nil {
-		return nil
+	own := s.receivers.send(ctx, r, m)
+	if own == nil || workload.WaitOf(own) > 0 { // A receiver that asks for a pause asks it of all servers.
+		return own
 	}
 	data, err := json.Marshal(m)
 	if err != nil {
@@ -48,7 +48,7 @@ func (s *Service) Relay() Relay { return Relay{s} }
 // Notify sends only to routes that this server knows, and never relays further.
 func (p Relay) Notify(ctx context.Context, r *sluicev1.NotifyRequest) (*sluicev1.NotifyResponse, error) {
 	var m notify.Message
-	conf := p.s.conf.Get()
+	conf := p.s.receivers.Config()
 	readable, routes := json.Unmarshal(r.Message, &m) == nil && len(m.Notices) > 0, conf.Routes()
 	if owners := conf.Owners(); readable && owners != nil {
 		if owner, has := owners.For(m.Notices[0].Owner); has {
@@ -62,5 +62,5 @@ func (p Relay) Notify(ctx context.Context, r *sluicev1.NotifyRequest) (*sluicev1
 	if !readable {
 		return nil, wire.ToStatus(workload.Errorf(workload.Invalid, "the notification cannot be read"))
 	}
-	return &sluicev1.NotifyResponse{}, wire.ToStatus(p.s.send(ctx, routes[i], m))
+	return &sluicev1.NotifyResponse{}, wire.ToStatus(p.s.receivers.send(ctx, routes[i], m))
 }

@@ -1,6 +1,7 @@
 package alarms
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -18,6 +19,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/auth/seal"
 	"github.com/sluice-project/sluice/scheduler/connect/notify"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
@@ -37,7 +39,8 @@ const (
 	stalled    // the receiver takes the connection of every server, and no message
 )
 
-// world is three servers and two receivers in virtual time, over a log in memory.
+// world is three servers and two receivers in virtual time, over a log in memory. Receiver 0 is in the file, and
+// receiver 1 in the log. A third, the guest, comes and goes.
 type world struct {
 	t       *testing.T
 	servers []*Service
@@ -57,6 +60,7 @@ type alarm struct {
 	key   string
 	until time.Time
 	told  [2]bool
+	guest bool             // The present guest has heard of it.
 	could [2]time.Duration // for how long it could have arrived without a break
 }
 
@@ -68,6 +72,12 @@ type member struct {
 
 func (m member) Changed() <-chan struct{}      { return nil }
 func (m member) Headless(context.Context) bool { return false }
+
+func (m member) CaughtUp(context.Context) error { return nil }
+
+func (m member) WaitApplied(context.Context, uint64) error { return nil }
+
+func (m member) Seal() seal.Key { return seal.NewKey(make([]byte, 32)) }
 
 func (m member) View() *state.View {
 	m.mu.Lock()
@@ -93,7 +103,9 @@ func (m member) Propose(ctx context.Context, c state.Command) (uint64, state.Res
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.st.Index + 1, m.st.Apply(m.st.Index+1, c), err
+	index := m.st.Index + 1
+	result := m.st.Apply(index, c)
+	return index, result, cmp.Or(err, result.Err())
 }
 
 type peer struct {
@@ -117,6 +129,9 @@ func (w *world) find(context.Context) (out []incident.Incident) {
 }
 
 func (w *world) send(ctx context.Context, from, to int, m notify.Message) error {
+	if to == guest {
+		return w.tellGuest(m)
+	}
 	w.mu.Lock()
 	how := w.ways[from][to]
 	if how == open || how == answerLost {
@@ -128,6 +143,9 @@ func (w *world) send(ctx context.Context, from, to int, m notify.Message) error 
 	w.mu.Unlock()
 	switch how {
 	case open:
+		if !part.Wait(ctx, nil, answerTakes) { // The leader cannot know that the message has arrived.
+			return ctx.Err()
+		}
 		return nil
 	case dropped:
 		part.Wait(ctx, nil, notify.ConnectTimeout)
@@ -135,6 +153,64 @@ func (w *world) send(ctx context.Context, from, to int, m notify.Message) error 
 		part.Wait(ctx, nil, notify.SendTimeout)
 	}
 	return errors.New("no answer")
+}
+
+const (
+	guest       = 2
+	guestStays  = 2 * time.Minute
+	answerTakes = 500 * time.Millisecond
+)
+
+func (w *world) tellGuest(m notify.Message) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, a := range w.broken {
+		a.guest = a.guest || slices.ContainsFunc(m.Notices, func(n notify.Notice) bool { return n.Key == "incident/"+a.key })
+	}
+	return nil
+}
+
+func hookOf(name string, index int) notify.Receiver {
+	return notify.Receiver{Name: name, Kind: notify.KindWebhook, Secret: fmt.Sprint("http://127.0.0.1/", index),
+		About: []notify.Category{notify.Critical}, Every: time.Hour}
+}
+
+// edit plays an admin who changes receiver 1 again and again, but never its destination.
+func (w *world) edit(ctx context.Context, rnd *rand.Rand, version uint64) {
+	for part.Wait(ctx, nil, time.Duration(rnd.IntN(20_000))*time.Millisecond) {
+		r := hookOf("stored", 1)
+		r.Secret, r.Every = "", time.Duration(1+rnd.IntN(5))*time.Hour
+		l, err := w.servers[rnd.IntN(3)].receivers.Set(ctx, "", r, version)
+		if err != nil && ctx.Err() == nil {
+			w.t.Errorf("the edit failed: %v", err)
+		}
+		version = l.Version
+	}
+}
+
+// host plays an admin who adds and removes the guest. Each guest must hear of the alarms that were open when it came.
+func (w *world) host(ctx context.Context) {
+	receivers := w.servers[0].receivers
+	for part.Wait(ctx, nil, 10*time.Second) {
+		w.mu.Lock()
+		before := slices.Clone(w.broken)
+		for _, a := range before {
+			a.guest = false
+		}
+		w.mu.Unlock()
+		_, err := receivers.Set(ctx, "", hookOf("guest", guest), 0)
+		if !part.Wait(ctx, nil, guestStays) {
+			return
+		}
+		w.mu.Lock()
+		for _, a := range before {
+			if time.Now().Before(a.until) && !a.guest {
+				w.t.Errorf("a new receiver has not heard of the open alarm %s (its creation gave %v)", a.key, err)
+			}
+		}
+		w.mu.Unlock()
+		_, _ = receivers.Delete(ctx, "", "guest", 0) // After a failure, the next guest hears nothing.
+	}
 }
 
 // take judges a message as it arrives.
@@ -162,17 +238,24 @@ func play(t *testing.T, seed uint64) (longest time.Duration, alarms, repeats int
 	rnd := rand.New(rand.NewPCG(seed, 1))
 	w := &world{t: t, st: state.New(), leader: -1, arrived: map[string]time.Time{}}
 	w.st.Schema = state.SchemaVersion
-	conf := &notify.Config{}
-	for _, hook := range []string{"0", "1"} {
-		conf.To = append(conf.To, notify.Route{Webhook: hook, About: []notify.Category{notify.Critical}, Every: time.Hour})
-	}
+	file := part.Fixed(routesOf(notify.Route{Webhook: "0", About: []notify.Category{notify.Critical}, Every: time.Hour}))
 	for i := range 3 {
-		s := New(part.Env{Clock: part.NewClock(1, 1), Logger: slog.New(slog.DiscardHandler)}, member{world: w, self: i}, w.find, part.Fixed(conf))
-		s.send = func(ctx context.Context, r notify.Route, m notify.Message) error {
-			return w.send(ctx, i, int(r.Webhook[0]-'0'), m)
+		m := member{world: w, self: i}
+		send := func(ctx context.Context, r notify.Route, m notify.Message) error {
+			return w.send(ctx, i, int(r.Webhook[len(r.Webhook)-1]-'0'), m)
 		}
-		w.servers = append(w.servers, s)
+		env := part.Env{Clock: part.NewClock(1, 1), Logger: slog.New(slog.DiscardHandler)}
+		w.servers = append(w.servers, New(env, m, w.find, &Receivers{log: m, keys: m, file: file, send: send}))
 	}
+	stored, err := w.servers[0].receivers.Set(t.Context(), "", hookOf("stored", 1), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var admins sync.WaitGroup
+	working, stopAdmins := context.WithCancel(t.Context())
+	defer func() { stopAdmins(); admins.Wait() }()
+	admins.Go(func() { w.edit(working, rand.New(rand.NewPCG(seed, 2)), stored.Version) })
+	admins.Go(func() { w.host(working) })
 	var term sync.WaitGroup
 	depose := func() {}
 	defer func() { depose(); term.Wait() }()
@@ -187,7 +270,7 @@ func play(t *testing.T, seed uint64) (longest time.Duration, alarms, repeats int
 				w.leader = rnd.IntN(3)
 				ctx, cancel := context.WithCancel(t.Context())
 				leader := w.servers[w.leader]
-				term.Go(func() { _ = leader.notify(ctx, conf) })
+				term.Go(func() { _ = leader.notify(ctx) })
 				depose = cancel
 			}
 		case n < troubled && rnd.IntN(10+int(seed%8)*20) == 0:
@@ -233,7 +316,7 @@ func play(t *testing.T, seed uint64) (longest time.Duration, alarms, repeats int
 	return longest, len(w.broken), w.repeats
 }
 
-// Leaders change, and receivers refuse, hang and lose their answers, for one server or for all.
+// Leaders change, admins edit receivers, and receivers refuse, hang and lose their answers, for one server or for all.
 // Every critical message arrives within two minutes in which some server can reach its receiver,
 // and comes again only under its id and after a lost answer.
 func TestEveryAlarmArrives(t *testing.T) {

@@ -70,6 +70,7 @@ func (c Checkup) CheckFleet(ctx context.Context, cl Source, forNode bool) {
 		return
 	}
 	c.checkPolicyStore(st)
+	c.checkReceivers(st)
 	c.checkFeeds(st)
 	c.checkBudgets(st)
 	c.checkTargets(st)

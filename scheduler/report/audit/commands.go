@@ -48,10 +48,8 @@ func describer(s *state.State, c state.Command) func(state.Result) []Entry {
 		return fixedEntries(newEntry("changed", "authority", "", "", Field{"key", keepers(s.Authority.Keepers), keepers(c.Authority.Keepers)}))
 	case c.Authority != nil:
 		return fixedEntries(newEntry(string(c.Authority.Step), "authority", "", ""))
-	case c.Setting != nil && len(c.Setting.Sealed) == 0:
-		return fixedEntries(newEntry("deleted", "setting", c.Setting.Name, ""))
 	case c.Setting != nil:
-		return fixedEntries(newEntry("set", "setting", c.Setting.Name, "", Field{"digest", s.Settings[c.Setting.Name].Digest, c.Setting.Digest}))
+		return fixedEntries(describeSetting(s, *c.Setting))
 	case c.Payments != nil:
 		return describePayments(*c.Payments)
 	case c.Backdated != nil:
