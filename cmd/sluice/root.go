@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/nodecmd"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
+	"github.com/sluice-project/sluice/cmd/sluice/receivercmd"
 	"github.com/sluice-project/sluice/cmd/sluice/release"
 	"github.com/sluice-project/sluice/cmd/sluice/reportcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/servicecmd"
@@ -61,7 +62,7 @@ var errands = []struct {
 	{"Follow the money:", []verb{reportcmd.Command, reportcmd.PaymentCommand, reportcmd.WalletCommand, reportcmd.LedgerCommand, reportcmd.AuditCommand}},
 	{"Try things out:", []verb{onLinux("dev"), onLinux("sim"), policycmd.ExampleCommand, feedcmd.Command, onLinux("pool")}},
 	{"Log in and share access:", []verb{accesscmd.LoginCommand, accesscmd.LogoutCommand, accesscmd.WhoamiCommand, accesscmd.TokenCommand, accesscmd.SecretCommand, tenantcmd.Command}},
-	{"Set up a cluster:", []verb{onLinux("cluster"), onLinux("server"), onLinux("agent"), onLinux("notify")}},
+	{"Set up a cluster:", []verb{onLinux("cluster"), onLinux("server"), onLinux("agent"), receivercmd.Command, onLinux("notify")}},
 	{"For developers:", []verb{onLinux("decide"), onLinux("miner"), onLinux("practice")}},
 }
 

@@ -37,6 +37,9 @@ var meanings = map[string]string{
 	"trends": "sluice incident history", "uptime": "sluice incident history", "outages": "sluice incident history",
 	"launch": "sluice job submit FILE, or sluice run -- COMMAND", "down": "sluice job cancel JOB, or sluice service delete NAME",
 
+	"receiver add": receiverHint, "receiver create": receiverHint, "receiver set": receiverHint, "receiver edit": receiverHint,
+	"receiver delete": receiverHint, "receiver remove": receiverHint, "telegram": receiverHint, "notifications": "sluice receiver list",
+
 	"gpu top":          "sluice gpu list --watch",
 	"gpu overclock":    "sluice policy fields DeviceProfile.tuning",
 	"job top":          "sluice job list --watch",
@@ -67,6 +70,7 @@ var flagMeanings = map[string]string{
 const (
 	placeHint     = "select halls and racks with flags: sluice gpu list --hall air --rack r1, and the same for gpu park"
 	dashboardHint = "open a server's port 7080 in a browser; see docs/start/dashboard.md"
+	receiverHint  = "an admin sets receivers in the dashboard under Settings > Alerts; see docs/admin/alerts.md"
 	contextHint   = "sluice login stores a context, and --context NAME chooses one; see docs/start/command-line.md"
 	upgradeHint   = "install the new packages, then sluice cluster raise; see docs/admin/upgrading.md"
 	incidentHint  = "an incident ends with its cause; sluice incident take KEY tells others that you have it"

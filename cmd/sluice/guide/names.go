@@ -163,6 +163,11 @@ func secretNames(ctx context.Context, r request) []string {
 	return namesOf(m.GetSecrets(), (*sluicev1.Secret).GetName)
 }
 
+func receiverNames(ctx context.Context, r request) []string {
+	m, _ := r.ListReceivers(ctx, &sluicev1.ListReceiversRequest{})
+	return namesOf(m.GetReceivers(), (*sluicev1.Receiver).GetName)
+}
+
 func tokenNames(ctx context.Context, r request) []string {
 	m, _ := r.ListTokens(ctx, &sluicev1.ListTokensRequest{})
 	return namesOf(m.GetTokens(), (*sluicev1.Token).GetName)

@@ -54,7 +54,7 @@ func vocabularies() map[string]vocabulary {
 		"DEVICE|NODE": {fetch: nodeAndDeviceNames, hinted: true, nodes: true}, "TENANT/NAME": hinted(serviceNames), "TENANT": fetched(documentNames(config.KindTenant)),
 		"SITE": fetched(placeNames("site")), "TARGET": fetched(documentNames(config.KindTarget)), "CALENDAR": fetched(documentNames(config.KindCalendar)),
 		"KIND/NAME": {fixed: listed(config.Kinds).fixed, fetch: documentKeys}, "URL|POOL": fetched(documentNames(config.KindPool)),
-		"SIGNAL": oneOf("TERM INT HUP QUIT KILL USR1 USR2 STOP CONT"), "incident KEY": hinted(incidentKeys),
+		"SIGNAL": oneOf("TERM INT HUP QUIT KILL USR1 USR2 STOP CONT"), "incident KEY": hinted(incidentKeys), "receiver NAME": fetched(receiverNames),
 		"secret NAME": fetched(secretNames), "secret delete NAME": hinted(secretNames), "token KIND": oneOf("person node server list revoke"),
 		"NAME|ID": hinted(tokenNames), "policy ID": fetched(proposalIDs), "target set NAME": fetched(documentNames(config.KindTarget)),
 		"FILE": file, "FILE.ics": file, "LAYOUT": file, "ADDRESS|RANGE|FILE": file, "FILE|NAME": {fetch: documentNames(config.KindFeed), files: true},
