@@ -57,8 +57,12 @@ func (s Sender) Send(ctx context.Context, r Route, m Message) error {
 
 // TestMessage returns the message with which people try a route.
 func TestMessage(r Route, now time.Time) Message {
+	var about []string
+	for _, c := range r.About {
+		about = append(about, string(c))
+	}
 	return Message{Notices: []Notice{{ID: fmt.Sprint("test@", now.UnixMilli()), Key: "test", About: r.About[0], At: now.UnixMilli(),
-		Title: "a test of notifications", Text: fmt.Sprintf("Nothing happened. You are notified of: %v", r.About)}}}
+		Title: "a test of notifications", Text: "Nothing happened. You are notified of: " + strings.Join(about, ", ")}}}
 }
 
 // maxWebhookReply is how many bytes of a webhook's reply are read.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -120,6 +121,9 @@ func (rs *Receivers) withDeliveries(v *state.View, l Listed, entry notify.Route)
 		if i := slices.IndexFunc(*failing, isOwn); i >= 0 {
 			l.Err = (*failing)[i].err
 		}
+	}
+	if cause := errors.Unwrap(l.Err); cause != nil && len(ids) == 1 { // The route's name matters only among several.
+		l.Err = cause
 	}
 	return l
 }
