@@ -19,6 +19,7 @@ export const base = new URL(document.baseURI).pathname;
 
 export type JobQuery = Partial<v1.ListJobsRequest>;
 export type BooksQuery = Partial<v1.GetBooksRequest>;
+interface ReceiverDraft { receiver: Partial<v1.Receiver>; secret?: string }
 
 type Query = Record<string, string | number | boolean | undefined | string[]>;
 
@@ -150,6 +151,11 @@ export const api = {
   services: (s?: AbortSignal) => get(v1.ListServicesResponse, 'services', {}, s),
   service: (tenant: string, name: string, s?: AbortSignal) => get(v1.Service, 'services/' + encodeURIComponent(name), { tenant }, s),
   policiesWithContracts: (s?: AbortSignal) => get(v1.ListPoliciesResponse, 'policies', { contracts: true, pool_use: true }, s),
+  receivers: (s?: AbortSignal) => get(v1.ListReceiversResponse, 'receivers', {}, s),
+  setReceiver: (q: ReceiverDraft) => post(v1.Receiver, 'receivers', q),
+  deleteReceiver: (name: string, version: number) => post(v1.Receiver, 'receivers/delete', { name, version }),
+  testReceiver: (q: ReceiverDraft) => post(v1.TestReceiverResponse, 'receivers/test', q),
+  findChats: (q: v1.FindTelegramChatsRequest) => post(v1.FindTelegramChatsResponse, 'receivers/chats', q),
   checkPool: (name: string, document: string) => post(v1.CheckPoolResponse, 'pools/check', { name, document }),
   coins: (fetch: boolean, s?: AbortSignal) => get(v1.ListCoinsResponse, 'coins', { fetch }, s),
   targets: (s?: AbortSignal) => get(v1.ListTargetsResponse, 'targets', {}, s),

@@ -13,5 +13,7 @@ export function FieldInput({ field, value, error, disabled, onChange }: {
     const unchosen = field.options.some((o) => o.value === value) ? [] : [{ value, label: value || 'Choose…' }];
     return <NativeSelect size="xs" {...common} data={[...unchosen, ...field.options]} />;
   }
+  // With "off", a browser would fill in a saved login, such as the dashboard's token.
+  if (field.type === 'password') return <TextInput {...common} type="password" autoComplete="new-password" />;
   return <TextInput {...common} type={field.type === 'date' ? 'date' : 'text'} autoComplete="off" autoCapitalize="none" spellCheck={false} />;
 }

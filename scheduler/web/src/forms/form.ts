@@ -19,7 +19,7 @@ export interface Field {
   id: string;
   label: string;
   hint?: string;
-  type?: 'date' | 'decimal';
+  type?: 'date' | 'decimal' | 'password';
   options?: Option[];
   optional?: boolean;
   disabled?: boolean;

@@ -2,6 +2,7 @@ import { type ReactNode, useMemo, useRef, useState } from 'react';
 import { Button } from '@mantine/core';
 import { Link, useSearch } from '@tanstack/react-router';
 import { useCaller, useCoins, useFleet, useNodes, usePoliciesWithContracts, useStatus } from '../api/queries';
+import { Alerts } from '../forms/Alerts';
 import { ban } from '../forms/ban';
 import { cap } from '../forms/cap';
 import { coin } from '../forms/coin';
@@ -24,8 +25,29 @@ import { Pending } from '../parts/bits';
 
 const forms = [price, night, cap, ban, pool, coin, tuning, tenant, customer, person];
 
+const alerts = { name: 'alerts', title: 'Alerts' };
+
 /** Settings has a form for each daily change, beside the list of what exists. */
 export function Settings() {
+  const search = useSearch({ from: '/settings' });
+  return search.form === alerts.name ? <div className="main"><Topics current={alerts.name} /><Alerts /></div> : <PolicyForms />;
+}
+
+function Topics({ current }: { current: string }) {
+  return (
+    <div className="hd">
+      <h1>Settings</h1>
+      <nav className="topics" aria-label="Forms">
+        {[...forms, alerts].map((f) => (
+          <Link key={f.name} to="/settings" search={{ form: f.name }} aria-current={f.name === current ? 'page' : undefined}>{f.title}</Link>
+        ))}
+      </nav>
+    </div>
+  );
+}
+
+/** PolicyForms has the forms that write documents of the policy. */
+function PolicyForms() {
   const search = useSearch({ from: '/settings' });
   const go = useGo<{ item: string }>();
   const list = usePoliciesWithContracts();
@@ -60,12 +82,7 @@ export function Settings() {
   );
   return (
     <div className="main">
-      <div className="hd">
-        <h1>Settings</h1>
-        <nav className="topics" aria-label="Forms">
-          {forms.map((f) => <Link key={f.name} to="/settings" search={{ form: f.name }} aria-current={f === form ? 'page' : undefined}>{f.title}</Link>)}
-        </nav>
-      </div>
+      <Topics current={form.name} />
       <div className="settings">
         <section className="card" aria-label={form.title}>
           <header>
