@@ -31,7 +31,7 @@ type amount struct {
 	value float64
 }
 
-// CheckChange returns a warning for each implausible amount that a change of the policy brings.
+// CheckChange returns a warning for each implausible amount or payout address that a change of the policy brings.
 func CheckChange(before, after *config.Set) (warnings []string) {
 	former := map[series][]float64{}
 	for d := range before.All() {
@@ -42,6 +42,9 @@ func CheckChange(before, after *config.Set) (warnings []string) {
 	for d := range after.All() {
 		if old, _ := before.Get(d.Key()); old.Equal(d) {
 			continue
+		}
+		if doubt := walletDoubt(before, after, d); doubt != "" {
+			warnings = append(warnings, doubt)
 		}
 		for _, a := range amountsOf(d) {
 			if doubt := a.Doubt(a.value, a.currency, former[a.series]...); doubt != "" {

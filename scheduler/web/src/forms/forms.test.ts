@@ -124,6 +124,14 @@ test('another coin joins the source, with a pool and an account', () => {
   ]);
 });
 
+test('an account of a coin does not let a name pass as a new wallet', () => {
+  const prices = { kind: 'Prices', name: 'main', source: 'whattomine', coins: ['RVN'], accounts: ['RVN'] };
+  const c = contextOf(prices);
+  const error = (wallet: string) => pool.fields(c, '', { name: 'p', coin: 'RVN', wallet, address: 'ann' }).find((f) => f.id === 'address')?.error;
+  expect(error('+')).toContain('no payout address');
+  expect(error('+account')).toBeUndefined();
+});
+
 test('a night price goes before the day price, in its unit', () => {
   const tariff = { kind: 'Tariff', name: 'grid', currency: 'EUR', bands: [{ price: '52 EUR/MWh' }], tax: '19%' };
   expect(written(night, contextOf(tariff), '', { contract: 'grid', hours: '22:00-06:00', price: '30' }))

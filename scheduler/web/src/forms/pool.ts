@@ -61,6 +61,15 @@ function endpointFields(v: Values): Field[] {
   ));
 }
 
+/** The server takes a text below this length for an account's name, if the coin has one. It questions a longer one itself. */
+const shortestAddress = 25;
+
+function shortAddressError(c: Context, v: Values): string | false {
+  const hasAccount = c.docs.all<Prices>('Prices').some((p) => listOf(p.accounts).includes(v.coin));
+  const isName = (v.address ?? '').length < shortestAddress || v.address.includes('@');
+  return hasAccount && isName && 'This is no payout address. For a user name, choose “an account at the pool…”.';
+}
+
 /** loginFields ask where miners log in, and who is paid. */
 export function loginFields(c: Context, v: Values): Field[] {
   const wallets = c.docs.all<Wallet>('Wallet').filter((w) => w.coin === v.coin).map((w) => ({ value: w.name, label: `${w.name}: ${w.address}` }));
@@ -69,8 +78,8 @@ export function loginFields(c: Context, v: Values): Field[] {
   return [
     ...endpointFields(v),
     { id: 'wallet', label: 'Wallet', options: [...wallets, ...others] },
-    ...(v.wallet === newWallet ? [{ id: 'address', label: 'Payout address', hint }] : []),
-    ...(v.wallet === newAccount ? [{ id: 'address', label: 'Account name', hint: `${hint} Sluice then checks no address of this coin.` }] : []),
+    ...(v.wallet === newWallet ? [{ id: 'address', label: 'Payout address', hint, error: shortAddressError(c, v) }] : []),
+    ...(v.wallet === newAccount ? [{ id: 'address', label: 'Account name', hint: `${hint} Sluice cannot check an account’s name.` }] : []),
     { id: 'password', label: 'Password', optional: true, hint: 'Most pools need none. Some read options from it, such as c=BTC.' },
     { id: 'scheme', label: 'Payout scheme', options: optionsOf(['FPPS', 'PPS', 'PPLNS', 'SOLO']), hint: 'The pool’s website names it.' },
     { id: 'fee', label: 'Fee in %', type: 'decimal', optional: true, hint: 'Empty counts as 0 %.' },
