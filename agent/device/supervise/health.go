@@ -35,6 +35,7 @@ func (m *Memory) dropOldWarnings() {
 func (s *Supervisor) Describe(d workload.Device) workload.Device {
 	ladder := s.memory.Ladder[d.UUID]
 	d.Health, d.Code, d.Note = ladder.Verdict(d.Health, d.Code, d.Note)
+	d.Symptoms = s.memory.Symptoms[d.UUID]
 	fault := s.memory.Faults[d.UUID]
 	if w := s.watches[d.ID]; w != nil && w.heat.paused {
 		fault = Fault{Code: workload.FaultHot, Text: w.heat.pauseText}
@@ -92,6 +93,7 @@ func (s *Supervisor) release(round *Round, w *watch, in *Input, now reconcile.No
 	}
 	put(&s.memory.Released, w.uuid, w.order.Released)
 	delete(s.memory.Faults, w.uuid)
+	delete(s.memory.Symptoms, w.uuid)
 	s.Dirty = true
 	s.stepInRound(round, in, health.Released{CanTest: in.CanTest}, now)
 	if (w.start.hashed || w.outside.Stop.Code != "") && w.previous.Hashrate <= 0 && w.previous.Shortfall.Missing > 0 {

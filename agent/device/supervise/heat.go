@@ -42,14 +42,21 @@ var hotByMake = []struct {
 // heatLimit returns the temperature at which the node cuts a device off. The operator's limit goes before the make's.
 func (s *Supervisor) heatLimit(d *workload.Device) int64 {
 	if d.Kind != workload.ASIC {
-		return cmp.Or(s.rules.HotGPU, hotGPU)
+		return cmp.Or(s.rules.HotGPU, defaultHeatLimit(d))
+	}
+	return cmp.Or(s.rules.HotASIC, defaultHeatLimit(d))
+}
+
+func defaultHeatLimit(d *workload.Device) int64 {
+	if d.Kind != workload.ASIC {
+		return hotGPU
 	}
 	for _, limit := range hotByMake {
 		if strings.HasPrefix(string(d.Model), limit.prefix) {
-			return cmp.Or(s.rules.HotASIC, limit.milliC)
+			return limit.milliC
 		}
 	}
-	return cmp.Or(s.rules.HotASIC, hotASIC)
+	return hotASIC
 }
 
 // heat is the thermal state of one device.
@@ -67,6 +74,9 @@ type heat struct {
 	pauseText string
 }
 
+// known reports whether the last reading still stands.
+func (h *heat) known(now time.Duration) bool { return h.milliC > 0 && now-h.readAt < readingTTL }
+
 // checkHeat applies the node's limit and the policy's. It reports whether the device is to be marked as hot.
 func (s *Supervisor) checkHeat(w *watch, in *Input, now reconcile.Now, boot workload.BootID) bool {
 	h, limit := &w.heat, s.heatLimit(&in.Device)
@@ -77,7 +87,7 @@ func (s *Supervisor) checkHeat(w *watch, in *Input, now reconcile.Now, boot work
 	if fresh {
 		h.milliC, h.readAt = milliC, now.Boot
 	}
-	known := h.milliC > 0 && now.Boot-h.readAt < readingTTL
+	known := h.known(now.Boot)
 	h.applyPolicy(w.order.Hottest, known, now.Boot)
 	h.cool = !known || limit < 0 || h.milliC <= limit-cutMargin
 	h.cut = h.cut && !h.cool

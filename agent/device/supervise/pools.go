@@ -39,6 +39,16 @@ func (s *Supervisor) everReached(addresses []string) bool {
 	return slices.ContainsFunc(addresses, func(a string) bool { return s.endpoints[a].everUp })
 }
 
+// endpoint returns the host and port with which the device's mining program was started. It is empty for a machine,
+// which names its pool itself.
+func (w *watch) endpoint() string {
+	order := w.run.Mine
+	if order == nil || len(order.Endpoints) == 0 || w.start.machine {
+		return ""
+	}
+	return workload.HostPort(order.Endpoints[w.run.Pool%len(order.Endpoints)])
+}
+
 // needsFailover reports whether only a restart takes the miner to its next endpoint.
 func (w *watch) needsFailover() bool {
 	getsAll := func(arg string) bool { return strings.Contains(arg, "{pool.endpoints}") }

@@ -35,6 +35,8 @@ type shares struct {
 	refusal    finding // This is the result of the last full window.
 	hardest    int64   // This is the highest reported difficulty since the newest accepted share.
 	easiest    int64   // This is the lowest one since began, which may have set the pace.
+	// excess is how many shares beyond workload.MaxRejectedShares the pool has rejected of late.
+	excess workload.PPM
 }
 
 func (st *start) counterLag() time.Duration {
@@ -50,6 +52,7 @@ func (c *shares) add(s mining.Stats, now time.Duration) {
 		return
 	}
 	if s.Accepted > c.last.Accepted {
+		c.addExcess(s.Minus(c.atAccepted))
 		c.accepted += s.Accepted - c.last.Accepted
 		c.acceptedAt, c.atAccepted, c.hardest = now, s, 0
 	}
@@ -80,11 +83,15 @@ func (c *shares) add(s mining.Stats, now time.Duration) {
 // reportedRejects judges a machine that gives only the rate of its rejected shares. That rate covers the time since its
 // start, so it counts once the start is long over.
 func (w *watch) reportedRejects(e *evidence) finding {
-	if e.sample.RejectRate < maxRejected || e.now-w.start.began < w.warmup()+machineCounterLag {
+	if e.sample.RejectRate < maxRejected || !w.hasRejectRate(e.now) {
 		return finding{}
 	}
 	text := fmt.Sprintf("the pool has refused %d %% of its shares", e.sample.RejectRate.Of(100, workload.Down))
 	return finding{verdict: workload.VerdictLow, code: workload.FaultRejected, text: text, unpaid: e.sample.RejectRate}
+}
+
+func (w *watch) hasRejectRate(now time.Duration) bool {
+	return now-w.start.began >= w.warmup()+machineCounterLag
 }
 
 func shareOf(part, all int64) workload.PPM {

@@ -41,6 +41,8 @@ type Memory struct {
 	Released map[string]uint64 `json:"released,omitempty"`
 	// Faults holds why devices did not deliver when they last mined.
 	Faults map[string]Fault `json:"faults,omitempty"`
+	// Symptoms holds those that have lasted, so that their incidents stay open through the agent's restart.
+	Symptoms map[string]workload.Symptoms `json:"symptoms,omitempty"`
 }
 
 // Input is what a node has just measured of one device. Only Device and Sample are required.
@@ -110,6 +112,7 @@ type watch struct {
 	finding  finding
 	recovery recovery
 	outside  workload.Outside
+	symptoms symptoms
 }
 
 // New returns a Supervisor that keeps its lasting state in memory.
@@ -133,6 +136,8 @@ func (s *Supervisor) Observe(now reconcile.Now, state *reconcile.State, inputs [
 		w.outside, w.idle = in.Outside, in.Idle
 		sample := s.judge(w, in, now.Boot, state.AwakeAsFound(in.Device.ID))
 		sample.Hot = s.coolAfterStop(w, now, state.Boot) || hot
+		sample.Endpoint = w.endpoint()
+		s.checkSymptoms(w, in, &sample, now.Boot)
 		s.recordFault(w, in, now)
 		w.sampled, w.previous, w.claimed = true, sample, in.Sample.Hashrate > 0
 		round.Samples[i] = sample

@@ -13,12 +13,33 @@ const unplacedFan = "stopped "
 // fanNames words the fans that have no number.
 var fanNames = map[string]string{"in": "the intake fan", "out": "the exhaust fan"}
 
-// fanFault names the fans that may be why a miner has stopped. Some other fan must turn, as all rest in sleep and
-// in liquid. Several slots at 0 may be empty, unless the miner counts them.
+// fanFault names the fans that may be why a miner has stopped.
 func (r *Report) fanFault() string {
 	if r.State != StateIdle && r.State != StateFailed {
 		return ""
 	}
+	return r.stoppedFans()
+}
+
+// hashesWithoutFan reports whether a miner hashes on with a stopped fan that its health does not name already.
+func (r *Report) hashesWithoutFan() bool {
+	driven := func(f Fan) bool { return f.RPM == 0 && f.Percent > 0 }
+	return r.State == StateMining && !slices.ContainsFunc(r.Fans, driven) && r.stoppedFans() != ""
+}
+
+// slowestFan returns the speed of the slowest fan that turns, without the power supply's. It is 0 if there is none.
+func (r *Report) slowestFan() (rpm int64) {
+	for _, f := range r.Fans {
+		if f.RPM > 0 && f.Name != "supply" {
+			rpm = min(cmp.Or(rpm, f.RPM), f.RPM)
+		}
+	}
+	return rpm
+}
+
+// stoppedFans names the fans that stand still. Some other fan must turn, as all rest in sleep and in liquid. Several
+// slots at 0 may be empty, unless the miner counts them.
+func (r *Report) stoppedFans() string {
 	var turning, stopped []string
 	for _, f := range r.Fans {
 		switch {

@@ -203,7 +203,10 @@ func (r *Report) Sample(at workload.Instant) workload.Sample {
 	}
 	s.NoPool = r.AllPoolsDead()
 	s.BoardFault = summarizeFaults(slices.DeleteFunc(slices.Clone(r.Errors), func(f Fault) bool { return !IsBoardFault(f) }))
-	s.FanFault = r.fanFault()
+	s.FanFault, s.FanStopped, s.FanRPM = r.fanFault(), r.hashesWithoutFan(), r.slowestFan()
+	if r.PowerLimit != nil {
+		s.PowerTarget = workload.BoardWatts(max(*r.PowerLimit, 0))
+	}
 	s.Boards = r.workingBoards
 	if s.Hashrate > 0 && len(r.Pools) > 0 {
 		p, reported := r.ActivePool()

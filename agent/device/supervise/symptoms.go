@@ -1,0 +1,160 @@
+package supervise
+
+import (
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/mining"
+)
+
+// A symptom is a figure that is out of range on a device that still works. The sample has those of the moment, and
+// the device's description those that have lasted. The leader raises an incident for the latter.
+
+// Temperatures are in milli-degrees.
+const (
+	// coolMargin is how far below its limit a temperature must fall until the symptom ends.
+	coolMargin = 3_000
+	// No GPU rests its fan above fanNeededAbove. One whose fan has been seen to turn does not above fanDueAbove,
+	// under load. A water-cooled card reports a fan that never turns.
+	fanNeededAbove, fanDueAbove = 80_000, 60_000
+	// fanRestsBelow is the temperature below which a fan at rest is normal again.
+	fanRestsBelow = 50_000
+)
+
+const (
+	// workingLoad is the least utilisation of a GPU that works.
+	workingLoad workload.PPM = 500_000
+	// maxSampleGap is the most time for which one sample stands.
+	maxSampleGap = 30 * time.Second
+	// excessRejects is how many shares beyond workload.MaxRejectedShares the pool must reject. Chance does not
+	// explain that many.
+	excessRejects = 10
+	// maxRejectsInARow is how many rejected shares count between two accepted ones. A longer series is a pool's outage.
+	maxRejectsInARow = 3
+)
+
+// allSymptoms is parallel to symptoms.ages.
+var allSymptoms = [...]workload.Symptoms{
+	workload.SymptomHotCore, workload.SymptomHotMemory, workload.SymptomFanStopped, workload.SymptomRejectedShares,
+}
+
+// symptoms is the recent past of one device's figures.
+type symptoms struct {
+	sampled   bool
+	sampledAt time.Duration
+	ages      [len(allSymptoms)]symptomAge
+	fanTurned bool
+}
+
+// symptomAge says for how long one symptom has been there, or gone.
+type symptomAge struct {
+	// present grows while the figure is out of range, and shrinks at half that pace while it is not. A figure
+	// that hovers around its limit therefore counts, and a spike now and then does not.
+	present time.Duration
+	gone    timer
+}
+
+// signs holds the symptoms that a sample shows, and those that it is too close to for them to end.
+type signs struct{ shown, near workload.Symptoms }
+
+func (s *signs) add(symptom workload.Symptoms, shown, near bool) {
+	if shown {
+		s.shown |= symptom
+	}
+	if shown || near {
+		s.near |= symptom
+	}
+}
+
+func (s *signs) addHeat(symptom workload.Symptoms, milliC, limit int64) {
+	if limit > 0 {
+		s.add(symptom, milliC >= limit, milliC > limit-coolMargin)
+	}
+}
+
+// heatLimits returns a device's limits. A device that is never stopped counts as hot by the default limit.
+func (s *Supervisor) heatLimits(d *workload.Device) workload.HeatLimits {
+	stop := s.heatLimit(d)
+	usual := stop
+	if stop < 0 {
+		stop, usual = 0, defaultHeatLimit(d)
+	}
+	limits := workload.HeatLimits{Core: usual - markMargin, Stop: stop}
+	if d.Kind == workload.GPU {
+		limits.Memory = usual // Memory runs hotter than the core.
+	}
+	return limits
+}
+
+// checkSymptoms enters the symptoms of this moment into a judged sample, and records those that have lasted.
+func (s *Supervisor) checkSymptoms(w *watch, in *Input, sample *workload.Sample, now time.Duration) {
+	sample.HeatLimits = s.heatLimits(&in.Device)
+	found := w.findSigns(sample, now)
+	sample.Symptoms = found.shown
+
+	past, settle := &w.symptoms, s.rules.Settle*3/2
+	var elapsed time.Duration
+	if past.sampled {
+		elapsed = min(now-past.sampledAt, maxSampleGap)
+	}
+	past.sampled, past.sampledAt = true, now
+	before := s.memory.Symptoms[w.uuid]
+	lasting := before
+	for i, symptom := range allSymptoms {
+		age := &past.ages[i]
+		if found.shown.Has(symptom) {
+			age.present = min(age.present+elapsed, settle)
+		} else {
+			age.present = max(age.present-elapsed/2, 0)
+		}
+		switch goneFor := age.gone.update(now, !found.near.Has(symptom)); {
+		case age.present >= settle:
+			lasting |= symptom
+		case goneFor >= settle:
+			lasting &^= symptom
+		}
+	}
+	if lasting == before {
+		return
+	}
+	s.Dirty = true
+	if lasting == 0 {
+		delete(s.memory.Symptoms, w.uuid)
+	} else {
+		put(&s.memory.Symptoms, w.uuid, lasting)
+	}
+}
+
+func (w *watch) findSigns(sample *workload.Sample, now time.Duration) (found signs) {
+	var milliC int64
+	if w.heat.known(now) {
+		milliC = w.heat.milliC
+	}
+	found.addHeat(workload.SymptomHotCore, milliC, sample.HeatLimits.Core)
+	found.add(workload.SymptomFanStopped, sample.FanStopped, false)
+	if v := sample.Vitals; v != nil {
+		found.addHeat(workload.SymptomHotMemory, v.MemoryMilliC, sample.HeatLimits.Memory)
+		w.symptoms.fanTurned = w.symptoms.fanTurned || v.FanPercent > 0
+		due := w.symptoms.fanTurned && sample.Utilisation >= workingLoad && milliC >= fanDueAbove
+		if v.FanPercent == 0 {
+			found.add(workload.SymptomFanStopped, due || milliC >= fanNeededAbove, milliC >= fanRestsBelow)
+		}
+	}
+	if w.start.active {
+		excess := w.start.shares.excess
+		found.add(workload.SymptomRejectedShares, excess >= excessRejects*workload.One, excess > 0)
+		if w.hasRejectRate(now) {
+			rate := sample.RejectRate
+			found.add(workload.SymptomRejectedShares, rate > workload.MaxRejectedShares, rate > workload.MaxRejectedShares*4/5)
+		}
+	}
+	return found
+}
+
+// addExcess takes the shares up to an accepted one. It keeps a cumulative sum, which needs no window: that would be
+// too short for a GPU's few shares, or too long for an ASIC's many.
+func (c *shares) addExcess(d mining.Stats) {
+	rejected := min(max(d.Rejected, d.Stale, 0), maxRejectsInARow*d.Accepted)
+	excess := c.excess + workload.PPM(rejected)*workload.One - workload.PPM(rejected+d.Accepted)*workload.MaxRejectedShares
+	c.excess = min(max(excess, 0), (excessRejects+1)*workload.One)
+}
