@@ -33,7 +33,7 @@ type fleet struct {
 	// These are computed at their first call.
 	money    func() map[workload.DeviceID]metering.Money
 	decision func() rounds.Info
-	losses   func() map[workload.DeviceID]workload.Rate
+	troubles func() map[workload.DeviceID]incident.Trouble
 }
 
 // way is an option of a model.
@@ -47,8 +47,8 @@ type way struct {
 
 func (o *operator) fleet(v *state.View) *fleet {
 	return &fleet{Snapshot: metering.NewSnapshot(v, o.core), o: o, currency: v.Policy.Cluster().Currency,
-		money:  sync.OnceValue(func() map[workload.DeviceID]metering.Money { return metering.FleetMoney(o.core) }),
-		losses: sync.OnceValue(func() map[workload.DeviceID]workload.Rate { return o.deviceLosses(v) }),
+		money:    sync.OnceValue(func() map[workload.DeviceID]metering.Money { return metering.FleetMoney(o.core) }),
+		troubles: sync.OnceValue(func() map[workload.DeviceID]incident.Trouble { return o.deviceTroubles(v) }),
 		// A follower must decide for itself to know the decision.
 		decision: sync.OnceValue(func() rounds.Info { return o.decisions.get("", o.core.Round) })}
 }
@@ -87,7 +87,7 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 	}
 	addPools(g, &d)
 	g.Card = wire.CardToProto(d.Card)
-	g.Cooling = gpuCooling(s.Vitals)
+	g.Pool = cmp.Or(g.Pool, f.minersPool(&d, s))
 	for _, b := range f.o.core.Benchmarks(d.ID) {
 		if b.UUID == d.UUID {
 			g.Benchmarks = append(g.Benchmarks, wire.BenchmarkToProto(b))
@@ -113,13 +113,8 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 			}
 		}
 	}
-	if g.Seen != "" || (incident.Suspect(&d) && d.Use.Kind != workload.Unknown) {
-		if loss, faulty := f.losses()[d.ID]; faulty {
-			g.LossPerHour = int64(max(loss, 0))
-		}
-	}
 	f.addFailure(g, d)
-	g.Trouble = troubleOf(g)
+	f.addHealth(g, &d, s)
 	return g
 }
 
@@ -240,12 +235,4 @@ func (o *operator) ListNodes(ctx context.Context, _ *sluicev1.ListNodesRequest) 
 		m.Nodes = append(m.Nodes, node)
 	}
 	return m, nil
-}
-
-// gpuCooling returns nil if the driver reports neither a fan nor the memory's temperature.
-func gpuCooling(v *workload.Vitals) *sluicev1.GpuCooling {
-	if v == nil || (v.FanPercent < 0 && v.MemoryMilliC <= 0) {
-		return nil
-	}
-	return &sluicev1.GpuCooling{FanPercent: v.FanPercent, MemoryTemperatureMilliC: cmp.Or(v.MemoryMilliC, -1)}
 }

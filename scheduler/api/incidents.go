@@ -39,15 +39,15 @@ func (o *operator) findIncidents(ctx context.Context, v *state.View) []incident.
 	return incident.WithLogState(o.incidents.get("", list), v)
 }
 
-// deviceLosses returns what the incidents say that each faulty device loses.
-func (o *operator) deviceLosses(v *state.View) map[workload.DeviceID]workload.Rate {
-	find := func() map[workload.DeviceID]workload.Rate {
-		return incident.Losses(o.deviceFacts(o.fleet(v), o.core.Draws.Summary(v)))
+// deviceTroubles returns what the incidents say of each device that they name.
+func (o *operator) deviceTroubles(v *state.View) map[workload.DeviceID]incident.Trouble {
+	find := func() map[workload.DeviceID]incident.Trouble {
+		return incident.Troubles(o.deviceFacts(o.fleet(v), o.core.Draws.Summary(v)))
 	}
 	if v.Devices.Len() < metering.LargeFleet {
 		return find()
 	}
-	return o.losses.get("", find)
+	return o.troubles.get("", find)
 }
 
 // deviceFacts gathers what package incident needs to judge devices.

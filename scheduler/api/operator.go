@@ -35,7 +35,7 @@ type operator struct {
 	pasts     cache[*fleetPast]
 	decisions cache[rounds.Info]
 	incidents cache[[]incident.Incident]
-	losses    cache[map[workload.DeviceID]workload.Rate]
+	troubles  cache[map[workload.DeviceID]incident.Trouble]
 }
 
 var _ Operator = (*operator)(nil)
@@ -54,7 +54,7 @@ type Operator interface {
 func NewOperator(core Core, log *slog.Logger) Operator {
 	return &operator{core: core, log: log, policies: change.Store{Cluster: core, Logger: log}, pasts: cache[*fleetPast]{staleFor: pastLate},
 		incidents: cache[[]incident.Incident]{maxTTL: incidentsTTL},
-		losses:    cache[map[workload.DeviceID]workload.Rate]{maxTTL: incidentsTTL}}
+		troubles:  cache[map[workload.DeviceID]incident.Trouble]{maxTTL: incidentsTTL}}
 }
 
 const maxRequestID = part.MaxRequestID

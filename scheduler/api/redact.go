@@ -97,7 +97,7 @@ var (
 	ownMachineFields = slices.Concat(deviceFields, []protoreflect.Name{"owner", "uuid", "mac", "place", "coin", "option", "pool", "since_ms",
 		"reason", "reason_text", "reason_figures", "health_code", "verdict", "trouble", "hot", "temperature_milli_c", "cooling", "board_watts",
 		"hashrate", "profile_hashrate", "usual_hashrate", "low_since_ms", "shares_accepted", "shares_rejected", "sample_age_ms",
-		"account", "worker", "pools"})
+		"account", "worker", "pools", "out_of_range", "incident", "severity", "hot_from_milli_c", "power_limit_w"})
 )
 
 // restrictResponse removes from a response, or from a message of a stream, what a tenant's members may not see.

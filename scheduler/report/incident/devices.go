@@ -59,7 +59,7 @@ const (
 // state that fault or choices objects to.
 func Suspect(d *state.Device) bool {
 	steady := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training || d.Use.Kind == workload.Parked
-	healthy := d.Health == workload.Healthy && d.Code == "" && d.Foreign == "" && !d.Slow()
+	healthy := d.Health == workload.Healthy && d.Code == "" && d.Foreign == "" && !d.Slow() && d.Symptoms == 0
 	fails := d.Failed != nil || d.Failures > 0 || len(d.Avoids) > 0
 	return !steady || !healthy || fails || d.Reason.Code == workload.CodeNoProfile || hasAccountTrouble(d)
 }
@@ -168,6 +168,9 @@ func (l *list) fault(d state.Device) fault {
 	}
 	if f.text == "" {
 		f.code, f.cause, f.text = string(workload.CodeUnhealthy), d.Code, healthText(d)
+	}
+	if cooling := coolingText(&d, l.sampleOf(d)); d.Code == workload.FaultThermal && cooling != "" {
+		f.text += "; " + cooling
 	}
 	return f
 }

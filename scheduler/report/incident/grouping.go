@@ -16,7 +16,7 @@ import (
 const rackMark = ":"
 
 // mendedOnSite lists the kinds for which somebody walks to the machine.
-var mendedOnSite = []Kind{Failing, Degraded, Quarantined, Probation, Offline}
+var mendedOnSite = []Kind{Failing, Degraded, Quarantined, Probation, Offline, Hot, FanStopped}
 
 // faultyDevice is a device with what is wrong with it.
 type faultyDevice struct {
@@ -123,7 +123,11 @@ func (l *list) locate(i *Incident, group []faultyDevice) {
 		if d.Seat.Place != "" {
 			seat += " in place " + d.Seat.Place
 		}
-		if d.text != i.Text && slices.Contains(mendedOnSite, i.Kind) {
+		switch {
+		case d.text == i.Text, i.Kind == FanStopped:
+		case i.Kind == Hot:
+			seat += " (" + heatSummary(d.Device, l.sampleOf(*d.Device)) + ")"
+		case slices.Contains(mendedOnSite, i.Kind):
 			seat += " (" + workload.OneLine(cmp.Or(d.Note, d.text), maxSeatNote) + ")"
 		}
 		seats = append(seats, seat)

@@ -47,6 +47,9 @@ const (
 	Quarantined    Kind = "quarantined"
 	Failing        Kind = "failing"
 	Degraded       Kind = "degraded"
+	Hot            Kind = "hot"
+	FanStopped     Kind = "fan-stopped"
+	RejectedShares Kind = "rejected-shares"
 	Probation      Kind = "probation"
 	Foreign        Kind = "foreign"
 	Offline        Kind = "offline"
@@ -84,6 +87,7 @@ const (
 var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnheard, BanUnenforced, PolicyStore, PolicyInvalid,
 	CrashLoop, PoolDown, PoolUnproven, MinerMissing, UnknownModel,
 	LoginRefused, RefusesOrders, Quarantined, Failing,
+	Hot, FanStopped, RejectedShares,
 	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, FailsJobs, Maintenance, TargetMissed, FeedLate, FeedUnreadable, ServerLost, BackupFailing,
 	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CheckFailing, CostUnusual, BudgetLow, ServiceDown, UpdateFailed, NodeCloned, NoDiskRoom,
 	DataStore, DiskPressure, NoHostingPrice, UnknownAccount, TenantOutbid, PolicyFile}
@@ -134,7 +138,7 @@ func (i Incident) Steps(v *state.View) (steps []nextstep.Step) {
 	if i.Step.Command != "" {
 		steps = append(steps, i.Step)
 	}
-	needsRepair := i.Kind == Degraded || i.Kind == Failing || i.Kind == Quarantined
+	needsRepair := i.Kind == Degraded || i.Kind == Failing || i.Kind == Quarantined || i.Kind == FanStopped
 	remote := func(id workload.DeviceID) bool { return !v.Devices.At(id).Local() }
 	if n, known := v.Nodes.Get(i.Node); known && needsRepair && n.Drain == nil && !slices.ContainsFunc(i.Devices, remote) {
 		steps = append(steps, nextstep.DrainNode.On(string(i.Node)))
@@ -233,23 +237,18 @@ type Target struct {
 // List returns all incidents: critical ones first, then by cost. An unknown cost ranks above a cost of
 // zero.
 func List(f Facts) []Incident {
-	l := &list{Facts: f}
-	l.worth.list = l
+	l := newList(f)
 	l.findLostServers()
 	l.findMachineFaults()
 	l.findFailingChecks()
 	l.findPolicyFaults()
 	l.findUnenforcedBans()
 	l.findUnprovenPools()
-	l.findAccountFaults()
-	l.findAvoided()      // first: a miner that is avoided needs no second incident
-	l.findDeviceFaults() // The later steps use its result for their prices.
+	l.findDeviceIncidents() // The later steps use its result for their prices.
 	l.findOverCap()
 	l.findMissedTargets()
 	l.findFeedFaults()
 	l.findSignalFaults()
-	l.findNodeFaults()
-	l.findMaintenanceFaults()
 	l.findUnheardOrders()
 	l.findOverspending()
 	l.findUnpricedHosting()
@@ -258,13 +257,34 @@ func List(f Facts) []Incident {
 	l.findDiskPressure()
 	l.findStoreFaults()
 	l.findServiceFaults()
+	l.found = WithLogState(l.found, f.View)
+	l.sort()
+	return l.found
+}
+
+func newList(f Facts) *list {
+	l := &list{Facts: f}
+	l.worth.list = l
+	return l
+}
+
+// findDeviceIncidents finds and grades all incidents that name devices. A rule that names devices must be called
+// from here, or Troubles misses them.
+func (l *list) findDeviceIncidents() {
+	l.findAccountFaults()
+	l.findAvoided() // first: a miner that is avoided needs no second incident
+	l.findDeviceFaults()
+	l.findSymptoms()
+	l.findNodeFaults()
+	l.findMaintenanceFaults()
 	l.markLargeLosses()
 	l.markHostedOutages()
-	l.found = WithLogState(l.found, f.View)
+}
+
+func (l *list) sort() {
 	slices.SortFunc(l.found, func(a, b Incident) int {
 		return cmp.Or(rank(a)-rank(b), cmp.Compare(weight(b.Cost), weight(a.Cost)), cmp.Compare(a.Key, b.Key))
 	})
-	return l.found
 }
 
 func rank(i Incident) int {

@@ -23,20 +23,13 @@ func (i *Incident) addShare(id workload.DeviceID, s Share) {
 	i.Cost = addCosts(i.Cost, s.Loss)
 }
 
-// Losses returns what each faulty device loses by the incidents of List. It reads only the facts about devices.
-func Losses(f Facts) map[workload.DeviceID]workload.Rate {
-	l := &list{Facts: f}
-	l.worth.list = l
-	l.findAccountFaults()
-	l.findAvoided()
-	l.findDeviceFaults()
-	return LossesIn(l.found)
-}
-
 // LossesIn adds up each device's shares. A sum may be Unpriced.
 func LossesIn(incidents []Incident) map[workload.DeviceID]workload.Rate {
 	losses := map[workload.DeviceID]workload.Rate{}
 	for _, i := range incidents {
+		if i.Kind.OfSymptom() { // Its shares only hold each device's text.
+			continue
+		}
 		for id, share := range i.Shares { // The order does not matter for sums.
 			losses[id] = addCosts(losses[id], share.Loss)
 		}

@@ -1,0 +1,34 @@
+package incident
+
+import (
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// OutOfRange names the figures of a device that are out of range now. The same signs raise an incident once they
+// have lasted. seen is what the device is seen to do against its use.
+func OutOfRange(d *state.Device, s workload.Sample, verdict workload.Verdict, seen string) (figures []string) {
+	if d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline || d.Defies.Cause == workload.NoAnswer {
+		return nil // It has no figures.
+	}
+	add := func(figure string, out bool) {
+		if out {
+			figures = append(figures, figure)
+		}
+	}
+	symptoms := d.Symptoms | s.Symptoms
+	unpaid := hasFault(d, workload.FaultRejected, workload.FaultStale)
+	lacksRate := verdict.Faulty() && verdict != workload.VerdictNoPool && !(verdict == workload.VerdictLow && unpaid)
+	hashesAgainstUse := seen != "" && d.Kind == workload.ASIC && s.Hashrate > 0
+	mines := d.Use.Kind == workload.Mining
+
+	add("hashrate", lacksRate || (hashesAgainstUse && !mines))
+	add("temperature", symptoms.Has(workload.SymptomHotCore) || s.Hot || hasFault(d, workload.FaultHot, workload.FaultThermal))
+	add("memory-temperature", symptoms.Has(workload.SymptomHotMemory))
+	add("fan", symptoms.Has(workload.SymptomFanStopped) || hasFault(d, workload.FaultFan))
+	add("power", hasFault(d, workload.FaultPowerNotSet, workload.FaultPowerBrake) || (hashesAgainstUse && !mines))
+	add("shares", symptoms.Has(workload.SymptomRejectedShares) || unpaid)
+	add("pool", verdict == workload.VerdictNoPool || blamesPool(*d) || (hashesAgainstUse && mines) ||
+		d.Payees.FirstWrong() >= 0 || d.Code == payoutCode)
+	return figures
+}
