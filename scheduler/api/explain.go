@@ -16,7 +16,7 @@ import (
 )
 
 func (o *operator) ExplainGpu(ctx context.Context, req *sluicev1.ExplainGpuRequest) (*sluicev1.GpuExplanation, error) {
-	return o.explainGpu(ctx, req.GetId())
+	return o.explainGpu(ctx, req)
 }
 
 // findDevice takes "node/slot", or "site/node/slot" as pages show it.
@@ -37,9 +37,9 @@ func findDevice(v *state.View, text string) (state.Device, error) {
 
 const explainHours = 24
 
-func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuExplanation, error) {
+func (o *operator) explainGpu(ctx context.Context, req *sluicev1.ExplainGpuRequest) (*sluicev1.GpuExplanation, error) {
 	v := o.core.View()
-	d, err := findDevice(v, text)
+	d, err := findDevice(v, req.GetId())
 	if err != nil {
 		return nil, err
 	}
@@ -91,6 +91,9 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 	}
 	var history []ledger.Interval
 	o.core.Book(func(b *ledger.Book) { history = b.History(d.ID, now-explainHours*workload.HourMillis) })
+	if req.GetChangesOnly() {
+		history = onlyChanges(history, now)
+	}
 	m.History = intervals(history, f.currency)
 	return m, nil
 }

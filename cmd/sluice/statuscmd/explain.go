@@ -31,7 +31,7 @@ func ExplainCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			e, err := c.ExplainGpu(cmd.Context(), &sluicev1.ExplainGpuRequest{Id: id})
+			e, err := c.ExplainGpu(cmd.Context(), &sluicev1.ExplainGpuRequest{Id: id, ChangesOnly: a.HumanReadable()})
 			if err != nil {
 				return err
 			}

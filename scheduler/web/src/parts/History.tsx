@@ -36,7 +36,7 @@ function Uses({ list, scale: { from, to, width, x }, now, zone, old }: { list: I
   );
 }
 
-/** History is one device's day: the strip, and below it each decision, newest first. */
+/** History is one device's day: the strip, and below it each change of use or reason, newest first. */
 export function History({ e, zone }: { e: GpuExplanation; zone: string }) {
   const old = useOld('explain');
   const to = e.market_ms;
@@ -55,7 +55,7 @@ export function History({ e, zone }: { e: GpuExplanation; zone: string }) {
           </div>
           <div className="scroll" style={{ borderTop: '1px solid var(--line)' }}>
             <table className="rows">
-              <thead><tr><th>When</th><th>Decision</th><th>Why, with the figures of that time</th><th className="num">Net {e.currency}</th></tr></thead>
+              <thead><tr><th>When</th><th>Change</th><th>Why, with the figures of that time</th><th className="num">Net {e.currency}</th></tr></thead>
               <tbody>
                 {newest.slice(0, 40).map((i, n) => {
                   const before = newest[n + 1];
