@@ -49,6 +49,7 @@ func Command(a *command.App) *cobra.Command {
 				devices := slices.DeleteFunc(resp.GetGpus(), func(d *sluicev1.Gpu) bool { return !kind.includes(d) || !ownedBy(where.Tenant, d) })
 				showOwners(list.Columns, devices)
 				showAccounts(list.Columns, devices)
+				showTroubles(a, list.Columns, devices)
 				return place.Filter(cmd.Context(), known, where, devices, func(d *sluicev1.Gpu) bool { return where.Includes(doctor.DeviceScope(d)) })
 			})
 			if err == nil {
@@ -86,6 +87,19 @@ func showOwners(columns []output.Column[*sluicev1.Gpu], devices []*sluicev1.Gpu)
 func showAccounts(columns []output.Column[*sluicev1.Gpu], devices []*sluicev1.Gpu) {
 	at := slices.IndexFunc(columns, func(c output.Column[*sluicev1.Gpu]) bool { return c.Name == "account" })
 	columns[at].Wide = !slices.ContainsFunc(devices, func(g *sluicev1.Gpu) bool { return g.GetAccount() != "" })
+}
+
+// showTroubles adds the trouble to a terminal's table if a device has one. A script's columns stay as they are.
+func showTroubles(a *command.App, columns []output.Column[*sluicev1.Gpu], devices []*sluicev1.Gpu) {
+	at := slices.IndexFunc(columns, func(c output.Column[*sluicev1.Gpu]) bool { return c.Name == "trouble" })
+	columns[at].Wide = !a.ForPerson() || !slices.ContainsFunc(devices, func(g *sluicev1.Gpu) bool { return g.GetTrouble() != "" })
+}
+
+// maxTroubleCell is in bytes. A trouble may end with a miner's output.
+const maxTroubleCell = 60
+
+func troubleCell(g *sluicev1.Gpu) string {
+	return display.OrUnknown(workload.OneLine(g.GetTrouble(), maxTroubleCell))
 }
 
 // poolsCell lists all pools of an ASIC, each with its account.
@@ -204,6 +218,7 @@ func DeviceList(a *command.App, currency *string) output.List[*sluicev1.Gpu] {
 			{Name: "account", Header: "ACCOUNT", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetAccount()) }, Raw: gpu.GetAccount},
 			{Name: "worker", Header: "WORKER", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetWorker()) }, Raw: gpu.GetWorker},
 			{Name: "pools", Header: "ALL POOLS", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(poolsCell(g)) }, Raw: poolsCell},
+			{Name: "trouble", Header: "TROUBLE", Wide: true, Cell: troubleCell, Raw: gpu.GetTrouble},
 		},
 	}
 }

@@ -63,7 +63,7 @@ func nodeList(a *command.App) output.List[*sluicev1.Node] {
 			{Name: "id", Header: "ID", Cell: node.GetId},
 			{Name: "site", Header: "SITE", Cell: node.GetSite},
 			{Name: "hall", Header: "HALL", Cell: node.GetHall},
-			{Name: "state", Header: "STATE", Cell: nodeState, Raw: node.GetState, Colour: func(n node) output.Colour { return output.UseColour(nodeState(n)) }},
+			{Name: "state", Header: "STATE", Cell: func(n node) string { return a.State(nodeState(n)) }, Raw: node.GetState, Colour: func(n node) output.Colour { return output.UseColour(nodeState(n)) }},
 			{Name: "devices", Header: "DEVICES", Num: func(n node) int64 { return n.GetDevices().GetTotal() }},
 			{Name: "training", Header: "AI JOBS", Num: func(n node) int64 { return n.GetDevices().GetTraining() }},
 			{Name: "mining", Header: "MINING", Num: func(n node) int64 { return n.GetDevices().GetMining() }},
@@ -122,7 +122,7 @@ func showNode(ctx context.Context, a *command.App, id string) error {
 		return err
 	}
 	l := &output.Lines{Printer: &a.Printer}
-	l.Add("node", "%s  %s%s", node.GetId(), node.GetState(), output.SimulatedNote(node.GetSim()))
+	l.Add("node", "%s  %s%s", node.GetId(), a.State(node.GetState()), output.SimulatedNote(node.GetSim()))
 	if m := node.GetMaintenance(); m != nil {
 		l.Add("work", "%s", describeMaintenance(a, m))
 		if m.GetBy() != "" {

@@ -44,8 +44,19 @@ func (p *Printer) Use(use string) string {
 	return p.Term(wire.NameUse(use), use)
 }
 
+// State names the state of a node, or of its devices. Programs read "unknown" for one that is offline.
+func (p *Printer) State(state string) string {
+	if state == string(workload.Unknown) {
+		return p.Term(string(workload.Offline), state)
+	}
+	return state
+}
+
 // DeviceUse names a use of one device.
 func (p *Printer) DeviceUse(g *sluicev1.Gpu, use string) string {
+	if use == string(workload.Unknown) {
+		return p.State(use)
+	}
 	if use != string(workload.Training) {
 		return p.Use(use)
 	}
@@ -57,13 +68,24 @@ func (p *Printer) OtherDevices(n int64) string {
 	if n == 0 && p.ForPerson() {
 		return ""
 	}
-	return fmt.Sprintf(", %d %s", n, p.Term("switching or out of service", "other"))
+	return fmt.Sprintf(", %d %s", n, p.Term("switching, offline or quarantined", "other"))
+}
+
+// IsUnreachable reports whether a machine on the network does not answer its node.
+func IsUnreachable(g *sluicev1.Gpu) bool {
+	return g.GetDefies().GetCause() == string(workload.NoAnswer)
 }
 
 // UseCell returns the table cell that says what a device is assigned to do. It adds what the device was observed
-// doing if that differs, and a mark if the device is hot, is degraded or does not deliver.
+// doing if that differs. A terminal has a column for trouble, and a script gets the released marks instead.
 func (p *Printer) UseCell(g *sluicev1.Gpu) string {
+	if IsUnreachable(g) {
+		return string(workload.Offline)
+	}
 	use := WithObserved(p.DeviceUse(g, g.GetUse()), g.GetSeen())
+	if p.ForPerson() && g.GetHealthCode() != workload.FaultAsleep {
+		return use
+	}
 	if g.GetHot() && (g.GetHealthCode() != workload.FaultHot || workload.Health(g.GetHealth()) != workload.Degraded) {
 		use += ", hot"
 	}

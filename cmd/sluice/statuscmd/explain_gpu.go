@@ -84,15 +84,21 @@ func whyNot(alt *sluicev1.Alternative, cur string) string {
 
 func addDeviceLines(a *command.App, l *output.Lines, e *sluicev1.GpuExplanation) {
 	g := e.GetGpu()
-	text := describeUse(g.GetUse(), cmp.Or(g.GetOption(), g.GetCoin()), g.GetJob())
+	text := describeUse(a.State(g.GetUse()), cmp.Or(g.GetOption(), g.GetCoin()), g.GetJob())
 	if g.GetSinceMs() != 0 {
 		text += fmt.Sprintf(" since %s (%s)", a.ShortTime(g.GetSinceMs(), e.GetMarketMs()), display.Duration(max(0, e.GetMarketMs()-g.GetSinceMs())))
 	}
 	text = output.WithObserved(text, g.GetSeen())
+	if output.IsUnreachable(g) {
+		text = string(workload.Offline)
+	}
 	if g.GetSim() {
 		text += "  sim"
 	}
 	l.Add("device", "%s  %s  %s", g.GetId(), g.GetModel(), text)
+	if g.GetIncident() != "" {
+		l.Add("trouble", "%s (incident %s)", g.GetTrouble(), g.GetIncident())
+	}
 	if card := g.GetCard(); card != nil {
 		l.Add("card", "index %d, bus %s, serial %s", card.GetIndex(), card.GetBusId(), display.OrUnknown(card.GetSerial()))
 	}
@@ -243,6 +249,9 @@ func describeCooling(g *sluicev1.Gpu) string {
 	}
 	if percent := g.GetCooling().GetFanPercent(); percent >= 0 {
 		parts = append(parts, fmt.Sprintf("fan %d %%", percent))
+	}
+	if rpm := g.GetCooling().GetFanRpm(); rpm > 0 {
+		parts = append(parts, fmt.Sprintf("fan %d rpm", rpm))
 	}
 	return strings.Join(parts, ", ")
 }

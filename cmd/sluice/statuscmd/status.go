@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
@@ -41,12 +42,19 @@ func runStatus(ctx context.Context, a *command.App) error {
 	get := func() (*sluicev1.Status, error) {
 		return c.GetStatus(ctx, &sluicev1.GetStatusRequest{})
 	}
+	show := func(s *sluicev1.Status) {
+		open, err := c.ListIncidents(ctx, &sluicev1.ListIncidentsRequest{})
+		showStatus(a, s, open.GetIncidents())
+		if err != nil {
+			fmt.Fprintf(a.Err, "the incidents are not known: %s\n", cli.Clean(err.Error()))
+		}
+	}
 	if !a.View.Watch {
 		s, err := get()
 		if err != nil {
 			return err
 		}
-		return output.ShowOne(&a.Printer, s, name, func(s *sluicev1.Status) { showStatus(a, s) })
+		return output.ShowOne(&a.Printer, s, name, show)
 	}
 	if a.View.Format == "json" {
 		a.View.Format = "jsonl"
@@ -59,7 +67,7 @@ func runStatus(ctx context.Context, a *command.App) error {
 		}
 		if a.View.Format != "jsonl" {
 			return a.Redraw(func() error {
-				return output.ShowOne(&a.Printer, s, name, func(s *sluicev1.Status) { showStatus(a, s) })
+				return output.ShowOne(&a.Printer, s, name, show)
 			})
 		}
 		raw := wire.JSON(s)
@@ -72,7 +80,7 @@ func runStatus(ctx context.Context, a *command.App) error {
 }
 
 // showStatus prints the result first, then what leads to it, and the cluster's own state last.
-func showStatus(a *command.App, s *sluicev1.Status) {
+func showStatus(a *command.App, s *sluicev1.Status, incidents []*sluicev1.Incident) {
 	cur := s.GetCurrency()
 	l := &output.Lines{Printer: &a.Printer}
 	defer l.Print()
@@ -80,6 +88,7 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 		addClusterLine(l, s)
 		l.Add("tenant", "%s", strings.Join(s.GetTenants(), ", "))
 		l.Add("devices", "%d on %s", s.GetDevices().GetTotal(), display.Count(s.GetNodes(), "node"))
+		addIncidentLines(l, incidents)
 		addHashrateLines(l, s)
 		addBudgetLines(l, s)
 		return
@@ -88,6 +97,7 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 	d, j := s.GetDevices(), s.GetJobs()
 	l.Add("devices", "%d on %s: %d in AI jobs, %d mining, %d parked%s", d.GetTotal(), display.Count(s.GetNodes(), "node"),
 		d.GetTraining(), d.GetMining(), d.GetParked(), a.OtherDevices(d.GetOther()))
+	addIncidentLines(l, incidents)
 	for _, g := range s.GetDrains() {
 		l.Add("nodes", "%s %s: %s", g.GetNodes(), g.GetState(), g.GetReason())
 	}

@@ -8,8 +8,8 @@ export interface IncidentSearch { show?: (typeof shows)[number]; kind?: string }
 /** onlyFaults leaves out the ordinary work of others, which the list of devices shows. */
 export const onlyFaults = (r: ListIncidentsResponse): ListIncidentsResponse => ({ ...r, incidents: r.incidents.filter((i) => i.severity !== 'info') });
 
-/** word is a kind as people read it: crash loop. */
-export const word = (kind: string): string => kind.replaceAll('-', ' ');
+/** word is a kind as people read it: crash loop. A node that is not heard is offline. */
+export const word = (kind: string): string => (kind === 'not-heard' ? 'offline' : kind.replaceAll('-', ' '));
 
 /** pathOf is where an incident is, in the tree of the fleet; empty where it is nowhere. */
 export function pathOf(i: Incident): string[] {

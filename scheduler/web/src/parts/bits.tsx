@@ -22,10 +22,10 @@ const tones: Record<string, string> = {
   quarantined: 'bad', 'crash loop': 'bad', 'login refused': 'bad', 'refuses orders': 'bad', 'does not obey': 'bad', failed: 'bad', lost: 'bad', unknown: 'warn', draining: 'warn', probation: 'warn', foreign: 'warn', offline: 'warn',
   failing: 'bad', degraded: 'warn', mismatch: 'bad', denied: 'bad', isolated: 'bad', unresponsive: 'bad', 'not-loaded': 'bad', partial: 'warn',
   'no leader': 'bad', 'over cap': 'bad', 'order unheard': 'bad', 'policy store': 'bad', 'policy invalid': 'bad', 'target missed': 'bad', driver: 'bad',
-  'fails jobs': 'bad', maintenance: 'bad', stuck: 'warn', 'not heard': 'warn', fenced: 'warn', 'feed late': 'warn', 'feed unreadable': 'warn', 'server lost': 'warn',
+  'fails jobs': 'bad', maintenance: 'bad', stuck: 'warn', fenced: 'warn', 'feed late': 'warn', 'feed unreadable': 'warn', 'server lost': 'warn',
   'pool down': 'bad', 'node cloned': 'warn', 'miner missing': 'warn', 'unknown model': 'warn', 'cost unusual': 'warn', 'budget low': 'warn',
   drained: 'warn', closed: 'warn', hot: 'warn', 'low rate': 'warn', 'delivers nothing': 'bad', 'no pool': 'warn', 'no reading': 'warn',
-  'disk pressure': 'warn', 'no hosting price': 'warn',
+  'disk pressure': 'warn', 'no hosting price': 'warn', 'fan stopped': 'warn', 'rejected shares': 'warn', 'unknown site': 'warn',
   'no disk room': 'warn', full: 'bad', unready: 'warn', ready: 'ok', active: 'ok', running: 'ok', succeeded: 'ok', leader: 'ok',
 };
 export const State = ({ children }: { children: string }) => <span className={`badge ${tones[children.toLowerCase()] ?? ''}`}>{children}</span>;
