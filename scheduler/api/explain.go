@@ -160,7 +160,7 @@ func doesSentence(d state.Device, x explain.DeviceExplanation, now workload.Inst
 	case workload.Draining:
 		return fmt.Sprintf("%s is switching, and will %s.", d.ID, orders(d.Assigned))
 	case workload.Unknown:
-		return fmt.Sprintf("%s was told to %s, but its node has not answered for %s.", d.ID, orders(d.Assigned), workload.SpanInWords(now.Sub(d.Since)))
+		return fmt.Sprintf("%s was told to %s, but its node has been offline for %s.", d.ID, orders(d.Assigned), workload.SpanInWords(now.Sub(d.Since)))
 	case workload.Mining, workload.Training, workload.Parked:
 	default:
 		return fmt.Sprintf("%s is %s.", d.ID, d.Use.Kind)

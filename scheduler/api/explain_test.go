@@ -69,7 +69,7 @@ func TestVerdicts(t *testing.T) {
 	verdict("n01/0 runs job 1 and nets 1.97 USD/h. The next best use, mining KAS")
 	f.must(state.Command{Silent: &state.NodesSilent{Nodes: []workload.NodeID{"n01"}}})
 	f.advance(3 * time.Minute)
-	verdict("n01/0 was told to run job 1, but its node has not answered for 3 min.")
+	verdict("n01/0 was told to run job 1, but its node has been offline for 3 min.")
 
 	f, op = working(t)
 	f.apply(`{kind: Override, name: stop, use: park, reason: heat}`)

@@ -2,7 +2,6 @@ package api
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -32,9 +31,11 @@ func seenSentence(g *sluicev1.Gpu) string {
 		return "" // The reason names the others, and nobody has to act.
 	}
 	text := ""
-	if g.GetSeen() != "" {
-		text = " It " + strings.Replace(g.GetSeen(), ", may ", " and may ", 1)
-		if d := g.GetDefies(); d != nil && d.GetCause() != string(workload.NoAnswer) {
+	if g.GetSeen() != "" && g.GetDefies().GetCause() == string(workload.NoAnswer) {
+		text = " It is offline, and may hash on."
+	} else if g.GetSeen() != "" {
+		text = " It " + g.GetSeen()
+		if d := g.GetDefies(); d != nil {
 			text += ": " + d.GetText()
 		}
 		text += "."

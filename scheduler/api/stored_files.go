@@ -195,7 +195,7 @@ func (o *operator) callStorageOn(ctx context.Context, call storageCall, id workl
 	v := o.core.View()
 	switch n := v.Nodes.At(id); {
 	case n.Silent:
-		return nil, workload.Errorf(workload.Conflict, "node %s is silent", id).Hint("try again once it is back")
+		return nil, workload.Errorf(workload.Conflict, "node %s is offline", id).Hint("try again once it is back")
 	case !n.Agent.Has(state.FeatureStoredFiles):
 		return nil, workload.Errorf(workload.Conflict, "the agent of node %s is older, and neither lists nor deletes files", id).Hint("upgrade it")
 	}

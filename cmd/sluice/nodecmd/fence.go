@@ -41,7 +41,7 @@ func fenceNode(ctx context.Context, a *command.App, node string, confirmed bool)
 		return err
 	}
 	if !confirmed {
-		fmt.Fprintf(a.Err, "node %s is %s; this work may still run there:\n", cli.Clean(preview.GetNode()), preview.GetState())
+		fmt.Fprintf(a.Err, "node %s is %s; this work may still run there:\n", cli.Clean(preview.GetNode()), a.State(preview.GetState()))
 		for _, r := range preview.GetRanks() {
 			fmt.Fprintf(a.Err, "  %s\n", cli.Clean(describeRank(r)))
 		}

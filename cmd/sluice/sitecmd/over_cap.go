@@ -23,7 +23,7 @@ func explainOverCap(ctx context.Context, c *client.Client, site string) string {
 			return i.GetText() + "; " + i.GetNext() + ": " + i.GetCommand()
 		}
 	}
-	return "sluice node list shows each node's draw; silent nodes keep to their share by themselves"
+	return "sluice node list shows each node's draw; offline nodes keep to their share by themselves"
 }
 
 // describeDisobedient lists the devices of a site that do not follow Sluice's commands, each with its

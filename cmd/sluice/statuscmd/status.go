@@ -124,7 +124,7 @@ func showStatus(a *command.App, s *sluicev1.Status, incidents []*sluicev1.Incide
 		}
 		l.Add("site", "%s  %s  %s  %s", site.GetName(), site.GetZone(), display.DrawOfCap(site.GetNowW(), site.GetCapW()), price)
 		if watts := site.GetEstimatedW(); watts > 0 {
-			l.Add("assumed", "%s of that draw is not measured; a silent machine counts as working", workload.FormatWatts(watts))
+			l.Add("assumed", "%s of that draw is not measured; an offline machine counts as working", workload.FormatWatts(watts))
 		}
 		addSiteObligations(a, l, site, cur)
 	}

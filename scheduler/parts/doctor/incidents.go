@@ -40,7 +40,7 @@ func (c Checkup) checkIncidents(list []*sluicev1.Incident) {
 		}
 	}
 	for i, kind := range kinds {
-		kinds[i] = strconv.FormatInt(n[kind], 10) + " " + strings.ReplaceAll(kind, "-", " ")
+		kinds[i] = strconv.FormatInt(n[kind], 10) + " " + incident.Kind(kind).InWords()
 	}
 	if len(kinds) == 0 {
 		c.OK("incidents", "none")

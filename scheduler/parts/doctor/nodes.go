@@ -30,7 +30,7 @@ func (c Checkup) checkNodes(nodes []*sluicev1.Node) {
 		}
 	}
 	if len(silent) > 0 {
-		c.Warn("nodes", "run sluice doctor on them; sluice node fence is only for a machine that you have seen powered off", "not responding: %s", display.FirstFew(silent))
+		c.Warn("nodes", "run sluice doctor on them; sluice node fence is only for a machine that you have seen powered off", "offline: %s", display.FirstFew(silent))
 	}
 	if len(fenced) > 0 {
 		c.Warn("nodes", "boot them, or reboot those that still run", "fenced: %s", display.FirstFew(fenced))

@@ -61,7 +61,7 @@ func Maintenance(v *state.View, n state.Node, wall workload.Instant) *sluicev1.N
 		m.Text = d.Text
 	}
 	if n.Silent {
-		m.Text += "; the node is silent"
+		m.Text += "; the node is offline"
 	}
 	return m
 }

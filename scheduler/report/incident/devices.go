@@ -112,7 +112,7 @@ func (l *list) fault(d state.Device) fault {
 		if lasts < l.marketSpan(switchTimeout) {
 			return fault{}
 		}
-		f.kind, f.code, f.text = Offline, "OFFLINE", "Its node no longer lists it"
+		f.kind, f.code, f.text = Offline, "OFFLINE", "It is offline: its node no longer lists it"
 		f.next, f.step = "check its power and cables; if it was removed: sluice gpu forget "+string(d.ID), nextstep.ShowNode.On(string(d.Node))
 	case d.Code == payoutCode && d.Use.Kind != workload.Training:
 		f.kind, f.code, f.cause = Payout, "PAYOUT", d.Code
@@ -272,7 +272,7 @@ func (l *list) checkDisobedience(d state.Device, lasts workload.Instant, f *faul
 		mustRest := d.Assigned.Kind == workload.Parked && (d.Reason.Code == workload.CodeBan || d.Reason.Code == workload.CodeOverride)
 		f.cost, f.lossOnly = unpaid, !mustRest
 		if f.lossOnly {
-			f.text = "It does not answer, and may hash on"
+			f.text = "It is offline, and may hash on"
 		}
 	case d.Assigned.Kind == workload.Mining:
 		f.cost, f.lossOnly = unpaid, l.sampleOf(d).Hashrate <= 0
@@ -326,7 +326,7 @@ func (l *list) findNodeFaults() {
 				}
 			}
 			i.Key, i.Kind, i.Code = key(NotHeard, string(id)), NotHeard, string(workload.CodeSilent)
-			i.Text = fmt.Sprintf("Node %s is silent; its %s may still follow the last orders", id, display.Count(len(n.Devices), "device"))
+			i.Text = fmt.Sprintf("Node %s is offline; its %s may still follow the last orders", id, display.Count(len(n.Devices), "device"))
 			i.Next, i.Step = "check its agent and its network; if it is powered off, fence it", nextstep.FenceNode.On(string(id))
 			i.Cost = l.worth.sum(n.Devices, l.standsStill)
 			l.add(i)

@@ -40,7 +40,7 @@ func TestRacksStayApart(t *testing.T) {
 		"does-not-obey/n1/no-answer:h/r0", "rack r0: n1/0-4", "check the rack's breaker and its network switch",
 		"does-not-obey/n1/no-answer:h/r1", "rack r1: n1/5", "check its network and power"})
 	expect.Equal(t, "text", found[1].Text,
-		"Rack r1 in h, 1 of 5 machines. It does not answer, and may hash on; at 192.0.2.5; the site's draw still counts 3000 W")
+		"Rack r1 in h, 1 of 5 machines. It is offline, and may hash on; at 192.0.2.5; the site's draw still counts 3000 W")
 }
 
 func TestAnUpgradedClusterKeepsItsKeys(t *testing.T) {

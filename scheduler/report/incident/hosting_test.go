@@ -22,6 +22,6 @@ func TestAHostLosesFeesAndAnOutageStaysCritical(t *testing.T) {
 		expect.Equal(t, "cost", all[0].Cost, want)
 		expect.Equal(t, "severity", all[0].Severity(), SeverityCritical)
 		own := OfTenants(f.View, all, []workload.TenantName{"blue"})[0]
-		expect.Equal(t, "blue's part", own.What+": "+own.Text, "n1/1, 3: It does not answer, and may hash on")
+		expect.Equal(t, "blue's part", own.What+": "+own.Text, "n1/1, 3: It is offline, and may hash on")
 	}
 }

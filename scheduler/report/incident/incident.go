@@ -92,6 +92,14 @@ var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnhear
 	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CheckFailing, CostUnusual, BudgetLow, ServiceDown, UpdateFailed, NodeCloned, NoDiskRoom,
 	DataStore, DiskPressure, NoHostingPrice, UnknownAccount, TenantOutbid, PolicyFile}
 
+// InWords returns the kind as people read it.
+func (k Kind) InWords() string {
+	if k == NotHeard {
+		return "offline"
+	}
+	return strings.ReplaceAll(string(k), "-", " ")
+}
+
 // Unpriced is the cost that nobody can tell.
 const Unpriced workload.Rate = -1
 

@@ -181,7 +181,7 @@ func TestWhatIsBroken(t *testing.T) {
 				}
 				return 500, 100
 			}
-		}, "does-not-obey/n1/no-answer 500 n1/0|does not answer|"},
+		}, "does-not-obey/n1/no-answer 500 n1/0|is offline|"},
 		"has not taken its new pool, and sleeps": {func(f *Facts) {
 			f.Sample = func(state.Device) workload.Sample { return workload.Sample{} }
 			edit(*f, func(d *state.Device) {

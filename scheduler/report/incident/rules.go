@@ -48,7 +48,7 @@ func (l *list) findOverCap() {
 			next = "end or move work in that scheduler, or lower its GPUs' power limits"
 		}
 		if d.Silent > 0 {
-			text += fmt.Sprintf("; %s of it is an estimate for silent nodes", workload.FormatWatts(d.Silent))
+			text += fmt.Sprintf("; %s of it is an estimate for offline nodes", workload.FormatWatts(d.Silent))
 		}
 		l.add(Incident{Key: key(OverCap, parts...), Kind: OverCap, Code: "OVER_CAP", Place: d.Place, What: strings.Join(parts, " / "), Text: text, Since: d.Since,
 			Cost: l.excess(d), Next: next, Step: nextstep.Shell(command)})

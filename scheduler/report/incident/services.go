@@ -91,7 +91,7 @@ func (l *list) whyUnready(j state.Job) string {
 	node := a.Devices[0].Node()
 	switch {
 	case l.View.Nodes.At(node).Silent:
-		return "is on the silent node " + string(node)
+		return "is on the offline node " + string(node)
 	case a.Phase == workload.Stopping:
 		return "stops on node " + string(node)
 	case a.Readiness.Startup > 0:

@@ -11,7 +11,7 @@ import (
 
 // tenantTexts replace the texts that may tell of the host's devices, money or other customers.
 var tenantTexts = map[Kind]string{
-	NotHeard:     "The host has lost contact with it; it may work on",
+	NotHeard:     "It is offline, and may work on",
 	Fenced:       "Its node is powered off",
 	PoolDown:     "Its pool cannot be reached, or gives no work",
 	MinerMissing: "Its mining program is not installed",

@@ -86,7 +86,7 @@ func (c Causes) Explain(d *state.Device, hashes bool, net workload.Rate) (Idle, 
 	case d.Use.Kind == workload.Offline:
 		idle.Cause, idle.Text = Cause{string(incident.Offline), "OFFLINE"}, "Its node no longer lists it"
 	case d.Use.Kind == workload.Unknown && d.Reason.Code != workload.CodeDrain:
-		idle.Cause, idle.Text = Cause{string(incident.NotHeard), string(workload.CodeSilent)}, "Node "+string(d.Node)+" is silent"
+		idle.Cause, idle.Text = Cause{string(incident.NotHeard), string(workload.CodeSilent)}, "Node "+string(d.Node)+" is offline"
 	case d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Training:
 		idle.Kind, idle.Text = Switching, "They have orders to work, and do not deliver yet."
 	case personsReason(d.Reason) != "":
