@@ -41,6 +41,7 @@ type testGroup struct {
 	statDisk    func(dir string) (workload.Disk, error)
 	doctor      Doctor
 
+	metrics      string        // If it is set, the servers serve their metrics at this address.
 	storeTimeout time.Duration // It is for tests in which etcd must time out.
 	electing     bool
 	running      map[string]*Server
@@ -131,7 +132,7 @@ func (g *testGroup) start(id string, join ...string) *Server {
 				g.t.Errorf("server %s: %v", id, err)
 			}
 		}}
-	conf.copyThrough, conf.statDisk = g.copyThrough, g.statDisk
+	conf.copyThrough, conf.statDisk, conf.Metrics = g.copyThrough, g.statDisk, g.metrics
 	timeout := 3 * time.Second
 	if !g.electing {
 		timeout = stallLimit

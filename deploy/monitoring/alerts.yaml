@@ -155,7 +155,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'A person''s order covers silent nodes'
+          summary: 'A person''s order covers offline nodes'
           description: 'They follow the last plan until they are back.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-node-is-silent
       - alert: SluicePolicyStore
@@ -227,7 +227,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value }} nodes are silent'
+          summary: '{{ $value }} nodes are offline'
           description: 'Sluice gives up their jobs when the leases end.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-node-is-silent
       - alert: SluiceManyNodesSilent
@@ -235,11 +235,11 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the nodes are silent'
+          summary: '{{ $value | humanizePercentage }} of the nodes are offline'
           description: 'With so many at once, suspect the network or the power of a hall.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-node-is-silent
       - alert: SluiceDevicesFailing
-        expr: 'max by (kind) (last_over_time(sluice_incidents{kind=~"crash-loop|pool-down|pool-unproven|miner-missing|login-refused|refuses-orders|failing|does-not-obey"}[1m])) > 0'
+        expr: 'max by (kind) (last_over_time(sluice_incidents{kind=~"crash-loop|pool-down|pool-unproven|miner-missing|login-refused|refuses-orders|failing|does-not-obey",severity="warning"}[1m])) > 0'
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -263,12 +263,12 @@ groups:
           description: 'With so many at once, suspect a driver, a firmware or a hall.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#what-is-broken-now
       - alert: SluiceRejectedShares
-        expr: 'sum by (node) (rate(sluice_device_shares_rejected_total[15m])) / (sum by (node) (rate(sluice_device_shares_accepted_total[15m])) + sum by (node) (rate(sluice_device_shares_rejected_total[15m]))) > 0.05'
+        expr: 'max(last_over_time(sluice_incidents{kind="rejected-shares"}[1m])) > 0'
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'Pools refuse {{ $value | humanizePercentage }} of the shares of {{ $labels.node }}'
-          description: 'This work uses energy and earns nothing. Check for high clocks, a bad link or the wrong miner.'
+          summary: 'Pools reject more than 5 % of the shares of devices on {{ $value }} nodes'
+          description: 'This work uses energy and earns nothing. `sluice incident list` names the devices. Check for high clocks, a bad link or the wrong miner.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#devices-do-not-mine
   - name: sluice work and money
     rules:
@@ -327,3 +327,25 @@ groups:
           summary: 'Decisions have been frozen for hours'
           description: 'Nothing is moved, stopped or started until `sluice cluster thaw`.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#something-decides-wrongly
+  - name: sluice other incidents
+    rules:
+      # This rule reports every incident that no rule above reports, with the incident's own severity. A new kind of
+      # incident therefore needs no new rule. If you give a kind a rule of its own, add the kind to the first list.
+      # The lines after `unless` name the kinds that a rule above reports only in some cases.
+      - alert: SluiceIncident
+        expr: |
+          max by (kind, severity) (last_over_time(sluice_incidents{
+            kind!~"no-leader|disk-full|server-lost|store-unreached|backup-failing|notify-failing|check-failing",
+            kind!~"over-cap|does-not-obey|payout|order-unheard|ban-unenforced|policy-store|policy-invalid",
+            kind!~"not-heard|node-clock|data-store|disk-pressure|feed-late|service-down|update-failed|target-missed",
+            kind!~"crash-loop|pool-down|pool-unproven|miner-missing|login-refused|refuses-orders|failing|rejected-shares"
+          }[1m])) > 0
+          unless on (kind, severity) last_over_time(sluice_incidents{kind=~"quarantined|degraded|offline",severity="critical"}[1m])
+          unless on (kind) label_replace(ALERTS{alertname="SluiceDevicesHeldBack"}, "kind", "quarantined", "", "")
+          unless on (kind) label_replace(sluice_clock_lead_seconds != 0, "kind", "server-refuses", "", "")
+          unless on (kind) label_replace(last_over_time(sluice_feed_failing_seconds[1m]) > 0, "kind", "feed-unreadable", "", "")
+        for: 2m
+        annotations:
+          summary: '{{ $value }} incidents of the kind {{ $labels.kind }} are open'
+          description: '`sluice incident list --kind {{ $labels.kind }}` says what is wrong and what to do.'
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#what-is-broken-now

@@ -246,14 +246,11 @@ tests:
   - name: SluiceRejectedShares
     interval: 1m
     input_series:
-      - {series: 'sluice_device_shares_accepted_total{node="n1",device="n1/0"}', values: '0+10x60'}
-      - {series: 'sluice_device_shares_rejected_total{node="n1",device="n1/0"}', values: '0+1x60'}
-      - {series: 'sluice_device_shares_accepted_total{node="n2",device="n2/0"}', values: '0+10x60'}
-      - {series: 'sluice_device_shares_rejected_total{node="n2",device="n2/0"}', values: '0x60'}
+      - {series: 'sluice_incidents{kind="rejected-shares",severity="warning",instance="s1"}', values: '0x5 1x55'}
     promql_expr_test:
       - expr: 'ALERTS{alertname="SluiceRejectedShares",alertstate="firing"}'
         eval_time: 40m
-        exp_samples: [{labels: 'ALERTS{alertname="SluiceRejectedShares",alertstate="firing",node="n1",severity="warning"}', value: 1}]
+        exp_samples: [{labels: 'ALERTS{alertname="SluiceRejectedShares",alertstate="firing",severity="warning"}', value: 1}]
   - name: SluiceFeedUnreadable
     interval: 1m
     input_series:
@@ -398,3 +395,31 @@ tests:
       - expr: 'ALERTS{alertname="SluicePolicyStore",alertstate="firing"}'
         eval_time: 3m
         exp_samples: [{labels: 'ALERTS{alertname="SluicePolicyStore",alertstate="firing",severity="critical"}', value: 1}]
+  - name: SluiceIncident stays through a change of leader
+    interval: 1m
+    input_series:
+      - {series: 'sluice_incidents{kind="hot",severity="warning",instance="s1"}', values: '0x5 1x9 stale'}
+      - {series: 'sluice_incidents{kind="hot",severity="warning",instance="s2"}', values: '_x17 1x10'}
+    promql_expr_test:
+      - expr: 'count_over_time(ALERTS{alertname="SluiceIncident",alertstate="firing"}[9m30s])'
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="SluiceIncident",alertstate="firing",kind="hot",severity="warning"}', value: 10}]
+      - expr: 'ALERTS'
+        eval_time: 20m
+        exp_samples: [{labels: 'ALERTS{alertname="SluiceIncident",alertstate="firing",kind="hot",severity="warning"}', value: 1}]
+  - name: SluiceIncident leaves a fault to the rule that reports it
+    interval: 1m
+    input_series:
+      - {series: 'sluice_incidents{kind="quarantined",severity="warning",instance="s1"}', values: '1x90'}
+      - {series: 'sluice_devices{use="quarantined",instance="s1"}', values: '10x90'}
+      - {series: 'sluice_incidents{kind="server-refuses",severity="warning",instance="s1"}', values: '1x90'}
+      - {series: 'sluice_clock_lead_seconds{instance="s2"}', values: '30x90'}
+      - {series: 'sluice_incidents{kind="feed-unreadable",severity="warning",instance="s1"}', values: '1x90'}
+      - {series: 'sluice_feed_failing_seconds{feed="btc",instance="s1"}', values: '60+60x90'}
+    promql_expr_test:
+      - expr: 'count_over_time(ALERTS{alertname="SluiceIncident",alertstate="firing"}[80m])'
+        eval_time: 80m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertstate="firing"})'
+        eval_time: 80m
+        exp_samples: [{labels: '{}', value: 3}]

@@ -99,6 +99,9 @@ func (s *Service) GRPCAdvertised() string { return Advertised(s.grpcListener, s.
 // HTTPAddr is where the page and REST listen.
 func (s *Service) HTTPAddr() string { return s.httpListener.Addr().String() }
 
+// MetricsAddr is the address of Config.Metrics, which must be set.
+func (s *Service) MetricsAddr() string { return s.scrapes.Addr().String() }
+
 // Run serves until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	loops := []part.Loop{s.serveGRPC, s.serveHTTP(s.page, s.conf.Handler), s.serveHTTP(s.conf.Scripts, onlyCalls(s.conf.Handler))}

@@ -1,0 +1,58 @@
+package api
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/report/incident"
+	"github.com/sluice-project/sluice/test/expect"
+)
+
+// metricsBeside holds the series that come with a kind of incident, where its alert reads those instead.
+var metricsBeside = map[incident.Kind]map[string]int{
+	incident.NoLeader:       {`sluice_raft_has_leader`: 0},
+	incident.DiskFull:       {`sluice_disk_low`: 1},
+	incident.ServerLost:     {`sluice_raft_members{state="unreachable"}`: 1},
+	incident.StoreUnreached: {`sluice_policy_store_ok{instance="s1"}`: 1, `sluice_policy_store_ok{instance="s2"}`: 0},
+	incident.BackupFailing:  {`sluice_backup_failing`: 1},
+	incident.NotHeard:       {`sluice_nodes{state="silent"}`: 1, `sluice_nodes{state="heard"}`: 99},
+}
+
+// A kind that does not exist yet stands for those of later releases.
+func TestEveryIncidentFiresExactlyOneAlert(t *testing.T) {
+	t.Parallel()
+	promtool := tool(t, "promtool")
+	rules, err := filepath.Abs(monitoring + "alerts.yaml")
+	expect.NoError(t, err)
+	var cases strings.Builder
+	fmt.Fprintf(&cases, "rule_files: [%q]\nevaluation_interval: 1m\ntests:\n", rules)
+	for _, kind := range append([]incident.Kind{"of-a-later-release"}, incident.Kinds...) {
+		for _, severity := range kind.Severities() {
+			fmt.Fprintf(&cases, "  - name: %s as %s\n    interval: 1m\n    input_series:\n", kind, severity)
+			add := func(series string, value int) {
+				fmt.Fprintf(&cases, "      - {series: '%s', values: '%dx40'}\n", series, value)
+			}
+			for _, other := range kind.Severities() { // The leader exports the others as 0.
+				open := 0
+				if other == severity {
+					open = 1
+				}
+				add(fmt.Sprintf(`sluice_incidents{kind=%q,severity=%q}`, kind, other), open)
+			}
+			for series, value := range metricsBeside[kind] {
+				add(series, value)
+			}
+			cases.WriteString("    promql_expr_test:\n")
+			cases.WriteString(`      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 35m, exp_samples: [{labels: '{}', value: 1}]}` + "\n")
+		}
+	}
+	file := filepath.Join(t.TempDir(), "cases.yaml")
+	expect.NoError(t, os.WriteFile(file, []byte(cases.String()), 0o600))
+	if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", file).CombinedOutput(); err != nil {
+		t.Errorf("got %v, want one firing alert for each incident:\n%s", err, out)
+	}
+}
