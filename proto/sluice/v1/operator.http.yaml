@@ -14,6 +14,7 @@ http:
     - {selector: sluice.v1.Operator.HoldJob, post: "/api/v1/jobs/{id}/hold"}
     - {selector: sluice.v1.Operator.ReleaseJob, post: "/api/v1/jobs/{id}/release"}
     - {selector: sluice.v1.Operator.RequeueJob, post: "/api/v1/jobs/{id}/requeue"}
+    - {selector: sluice.v1.Operator.PreviewStops, post: /api/v1/stops/preview, body: "*"}
     - {selector: sluice.v1.Operator.UpdateJob, post: "/api/v1/jobs/{id}/update", body: "*"}
     - {selector: sluice.v1.Operator.SignalJob, post: "/api/v1/jobs/{id}/signal", body: "*"}
     - {selector: sluice.v1.Operator.JobLogs, get: "/api/v1/jobs/{id}/logs"}
@@ -83,6 +84,11 @@ http:
     - {selector: sluice.v1.Operator.ListSecrets, get: /api/v1/secrets}
     - {selector: sluice.v1.Operator.DeleteSecret, post: /api/v1/secrets/delete, body: "*"}
     - {selector: sluice.v1.Operator.RotateSecrets, post: /api/v1/secrets/rotate, body: "*"}
+    - {selector: sluice.v1.Operator.ListReceivers, get: /api/v1/receivers}
+    - {selector: sluice.v1.Operator.SetReceiver, post: /api/v1/receivers, body: "*"}
+    - {selector: sluice.v1.Operator.DeleteReceiver, post: /api/v1/receivers/delete, body: "*"}
+    - {selector: sluice.v1.Operator.TestReceiver, post: /api/v1/receivers/test, body: "*"}
+    - {selector: sluice.v1.Operator.FindTelegramChats, post: /api/v1/receivers/chats, body: "*"}
     - {selector: sluice.v1.Operator.RemoveTenant, post: "/api/v1/tenants/{name}/remove", body: "*"}
     - {selector: sluice.v1.Operator.ListAudit, get: /api/v1/audit}
     - {selector: sluice.v1.Operator.GetAuditHead, get: /api/v1/audit/head}
