@@ -34,7 +34,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	} else if v.Book != nil { // no plan of our own: the standing figures of the books, whole
 		m.AllMining, m.AllParked = wholeNet(v.Book.Base.AllMining), wholeNet(v.Book.Base.AllParked)
 	}
-	if v.Book != nil && v.Book.Base.Compared && !(v.Book.Base.Gain < 0 && isMeasuring(v)) {
+	if v.Book != nil && v.Book.Base.Compared {
 		m.GainMicroPerHour = new(int64(v.Book.Base.Gain))
 	}
 	if info.Round != nil {
@@ -49,17 +49,6 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	o.addFleet(m, v, visible)
 	m.Devices.OwnWork = ownWorkGPUs(v, visible.caller)
 	return m, nil
-}
-
-// isMeasuring reports whether a GPU is in a trial. The plan knows that GPU's energy but not yet its revenue, so a loss
-// against the baseline means nothing then.
-func isMeasuring(v *state.View) bool {
-	for _, d := range v.Devices.Refs() { // One is enough, so the order does not matter.
-		if d.Kind == workload.GPU && d.Intent() == state.IntentTrial {
-			return true
-		}
-	}
-	return false
 }
 
 // ownWorkGPUs counts the GPUs of the running unpriced jobs that a caller may see.

@@ -43,8 +43,13 @@ func (r *Round) usages() (own, other baseline.Usage) {
 	classes := b.baselineClasses()
 	own, other = baseline.AtRest(classes), baseline.AtRest(classes)
 	for i, cell := range r.Result.Plan.Cells {
-		own.Add(b.mining.cells[i].class, cell.Keep+cell.Enter, b.mining.cells[i].money)
-		if c := &b.mining.cells[i]; b.inventory.classes[c.class].hosting != nil { // The other hall has the same customers.
+		c := &b.mining.cells[i]
+		class := &b.inventory.classes[c.class]
+		if class.kind == workload.GPU && measures(class, c.option) { // Only its energy is known yet, so it counts as idle.
+			continue
+		}
+		own.Add(c.class, cell.Keep+cell.Enter, c.money)
+		if class.hosting != nil { // The other hall has the same customers.
 			other.Add(c.class, cell.Keep+cell.Enter, c.money)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decision/baseline"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -101,4 +102,15 @@ func TestExcludedDevicesDrawFromTheOtherHallsBudget(t *testing.T) {
 	b := w.composed()
 	quota, _ := b.operator().BudgetToday("north", b.meterOf("north"), []baseline.Miners{{Count: 1, Watts: 3000, Worth: 60_000}}, nil, 20)
 	expect.Equal(t, "watts for miners", quota.Watts, 1000-20-5*20)
+}
+
+func TestATrialLeavesTheGainAsItIs(t *testing.T) {
+	w := newWorld(t, realMiners)
+	w.node("n1", "north", "g1", 2)
+	w.run()
+	before := w.round.Gain()
+	w.realNode("new", "g-unknown", "", 1)
+	w.run()
+	expect.Equal(t, "the new GPU's intent", w.s.Devices.Ref("new/0").Intent(), state.IntentTrial)
+	expect.Equal(t, "gain", w.round.Gain(), before)
 }
