@@ -9,7 +9,7 @@ import (
 )
 
 // avoidance is what a queued job avoids while it has room elsewhere: the nodes that have just failed it, and slow
-// GPUs. The zero value avoids nothing.
+// or hot GPUs. The zero value avoids nothing.
 type avoidance struct {
 	open  map[int]bool // These classes remain; nil means all.
 	nodes []int        // These nodes are avoided, in ascending order.
@@ -17,11 +17,14 @@ type avoidance struct {
 
 func (s avoidance) avoidsClass(ci int) bool { return s.open != nil && !s.open[ci] }
 
+// shunned reports whether jobs prefer other classes.
+func (c class) shunned() bool { return c.key.slow || c.key.hot }
+
 // avoidanceOf finds what a job avoids. A price or a cap may still keep the job from the room elsewhere. It
-// therefore avoids a node only for state.StrikeLife, and slow GPUs only until a round has made it wait.
+// therefore avoids a node only for state.StrikeLife, and slow or hot GPUs only until a round has made it wait.
 func (ob *offerBuilder) avoidanceOf(j *state.Job, local []workload.NodeID, bound bool) avoidance {
 	failed := ob.failedOn(j)
-	picky := !answered(j.Reason.Code) && slices.ContainsFunc(ob.inventory.classes, func(c class) bool { return c.key.slow && ob.inventory.trains(&j.Spec, c) })
+	picky := !answered(j.Reason.Code) && slices.ContainsFunc(ob.inventory.classes, func(c class) bool { return c.shunned() && ob.inventory.trains(&j.Spec, c) })
 	if len(failed) == 0 && !picky {
 		return avoidance{}
 	}
@@ -31,7 +34,7 @@ func (ob *offerBuilder) avoidanceOf(j *state.Job, local []workload.NodeID, bound
 		width := max(narrowest(j.Spec.Gang), 1)
 		powered := map[int]bool{} // The keys are groups.
 		for ci, c := range ob.inventory.classes {
-			if !ob.inventory.trains(&j.Spec, c) || (picky && c.key.slow) {
+			if !ob.inventory.trains(&j.Spec, c) || (picky && c.shunned()) {
 				continue
 			}
 			oneClass := width == 1 || len(ob.inventory.groupOf(ci).classes) == 1

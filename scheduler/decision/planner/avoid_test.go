@@ -52,3 +52,39 @@ func TestASlowGPUIsOfferedOnlyAfterAWaitOrAFailure(t *testing.T) {
 		expect.Equal(t, name, got, c.want)
 	}
 }
+
+func TestAJobTakesAHotGPUOnlyIfNoCoolOneIsFree(t *testing.T) {
+	hot := func(d *workload.Device) { d.Symptoms = workload.SymptomHotCore }
+	for slot := range 3 {
+		for _, betweenRounds := range []bool{false, true} {
+			w, id := worldOfG1(t, 3), workload.NewDeviceID("n1", slot)
+			w.judge(id, hot)
+			w.run()
+			for range 2 {
+				if job := w.submit("single", 1, "1"); betweenRounds {
+					expect.Equal(t, "starts at once", w.insert(w.leaves(), job), []workload.JobID{job})
+				}
+				w.run()
+			}
+			expect.Equal(t, "the hot GPU beside two jobs", w.s.Devices.At(id).Assigned.Kind, workload.Mining)
+			w.submit("third", 1, "1")
+			w.run()
+			expect.Equal(t, "the hot GPU with three", w.s.Devices.At(id).Assigned.Kind, workload.Training)
+		}
+	}
+}
+
+func TestHeatNeitherHoldsUpAGangNorStopsIt(t *testing.T) {
+	for slot := range 4 {
+		w := worldOfG1(t, 4)
+		w.judge(workload.NewDeviceID("n1", slot), func(d *workload.Device) { d.Symptoms = workload.SymptomHotMemory })
+		id := w.submit("gang", 4, "1")
+		w.step()
+		expect.Equal(t, "attempts after one round", len(w.s.Jobs.At(id).Attempts), 1)
+		w.run()
+		w.judge(workload.NewDeviceID("n1", (slot+1)%4), func(d *workload.Device) { d.Symptoms = workload.SymptomHotCore })
+		w.run()
+		w.wantUses(map[string]int{"job 1": 4})
+		expect.Equal(t, "attempts once another GPU is hot", len(w.s.Jobs.At(id).Attempts), 1)
+	}
+}

@@ -37,6 +37,7 @@ type classKey struct {
 	noMine   bool // a person's override
 	noTrain  bool
 	slow     bool                // it would hold up a gang
+	hot      bool                // Jobs prefer other devices.
 	occupied bool                // A guest works on it, so only a loan can have it.
 	filled   bool                // Another scheduler owns it.
 	owner    workload.TenantName // This customer owns it.
@@ -77,6 +78,7 @@ func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *me
 	k.owner = d.Owner()
 	k.noMine, k.noTrain, _ = s.restriction(*d)
 	k.slow, k.occupied, k.filled = d.Slow(), s.View.UsedByGuest(d), d.Filled()
+	k.hot = d.Kind == workload.GPU && d.Symptoms.Has(workload.SymptomsOfHeat|workload.SymptomFanStopped)
 	switch {
 	case k.noMine:
 	case s.usesOwnFigures(d):

@@ -310,7 +310,7 @@ func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 	var places []offer
 	gain := func(f offer) workload.Rate { return b.values.gain(f.money, f.class) }
 	for ci, c := range b.inventory.classes {
-		if o.classes[ci].free-o.classes[ci].kept < g.GPUs || !b.inventory.trains(&j.Spec, c) || c.key.slow {
+		if o.classes[ci].free-o.classes[ci].kept < g.GPUs || !b.inventory.trains(&j.Spec, c) || c.shunned() {
 			continue
 		}
 		if _, kept := b.reservations.room(&j, ci, false); kept != nil && b.reservations.mixed(c.group) {
