@@ -42,6 +42,7 @@ const (
 	PoolUnproven   Kind = "pool-unproven"
 	MinerMissing   Kind = "miner-missing"
 	UnknownModel   Kind = "unknown-model"
+	UnknownSite    Kind = "unknown-site" // A node is at a site that has no Site document.
 	LoginRefused   Kind = "login-refused"
 	RefusesOrders  Kind = "refuses-orders"
 	Quarantined    Kind = "quarantined"
@@ -85,7 +86,7 @@ const (
 
 // Kinds lists them all.
 var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnheard, BanUnenforced, PolicyStore, PolicyInvalid,
-	CrashLoop, PoolDown, PoolUnproven, MinerMissing, UnknownModel,
+	CrashLoop, PoolDown, PoolUnproven, MinerMissing, UnknownModel, UnknownSite,
 	LoginRefused, RefusesOrders, Quarantined, Failing,
 	Hot, FanStopped, RejectedShares,
 	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, FailsJobs, Maintenance, TargetMissed, FeedLate, FeedUnreadable, ServerLost, BackupFailing,
@@ -251,6 +252,7 @@ func List(f Facts) []Incident {
 	l.findFailingChecks()
 	l.findPolicyFaults()
 	l.findUnenforcedBans()
+	l.findUnknownSites()
 	l.findUnprovenPools()
 	l.findDeviceIncidents() // The later steps use its result for their prices.
 	l.findOverCap()

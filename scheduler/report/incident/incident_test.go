@@ -111,6 +111,12 @@ func TestWhatIsBroken(t *testing.T) {
 			f.View.Policy = config.NewSet(config.Document{Kind: config.KindCalendar, Name: "law", Calendar: ban},
 				config.Document{Kind: config.KindSite, Name: "a", Site: &config.Site{Zone: "UTC"}})
 		}, "ban-unenforced/law -1 Calendar/law|whose territory is not set|policy get Site"},
+		"nodes at a mistyped site": {func(f *Facts) {
+			f.View.Policy = config.NewSet(config.Document{Kind: config.KindSite, Name: "b", Site: &config.Site{Zone: "UTC"}})
+		}, "unknown-site/a -1 a|no power cap|site list"},
+		"nodes whose only Site was deleted": {func(f *Facts) {
+			f.View.Policy = config.NewSet(config.Document{Kind: config.KindTariff, Name: "flat", Tariff: &config.Tariff{}})
+		}, "unknown-site/a -1 a|has no Site a|site list"},
 		"a node that is short of disk": {func(f *Facts) {
 			n := f.View.Nodes.At("n2")
 			n.Shortage = workload.DiskShortage{Disk: workload.Disk{Size: 1 << 40, Free: 55 << 30}, Pressure: true}
