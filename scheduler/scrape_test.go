@@ -24,7 +24,6 @@ type shippedScrapes struct {
 		TLS  struct {
 			ServerName string `yaml:"server_name"`
 		} `yaml:"tls_config"`
-		Static []struct{ Targets []string } `yaml:"static_configs"`
 	} `yaml:"scrape_configs"`
 }
 
@@ -42,9 +41,10 @@ func TestTheShippedScrapeFileReachesEveryServer(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(pem)
 	for _, job := range file.Jobs {
-		for n, target := range job.Static[0].Targets {
+		for _, s := range servers {
+			target := s.conf.ID + ".example.org:7090"
 			toServer := func(_ context.Context, network, _ string) (net.Conn, error) {
-				return net.Dial(network, servers[n].listeners.MetricsAddr())
+				return net.Dial(network, s.listeners.MetricsAddr())
 			}
 			client := http.Client{Transport: &http.Transport{DialContext: toServer, DisableKeepAlives: true,
 				TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: job.TLS.ServerName}}}

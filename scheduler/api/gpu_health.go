@@ -50,7 +50,7 @@ func (f *fleet) minersPool(d *state.Device, s workload.Sample) string {
 	if s.Endpoint != "" {
 		return s.Endpoint
 	}
-	if pool := f.View.Policy.Pool(d.Work.Pool); pool != nil && len(pool.Endpoints) > 0 {
+	if pool := f.View.Policy.Pool(cmp.Or(d.Work.Pool, f.option(*d).Pool)); pool != nil && len(pool.Endpoints) > 0 {
 		return workload.HostPort(pool.Endpoints[0])
 	}
 	return ""

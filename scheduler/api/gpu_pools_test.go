@@ -29,6 +29,7 @@ func withASICs(t *testing.T, users ...string) *neighbours {
 
 func TestStaffAndOwnerSeeAMachinesAccount(t *testing.T) {
 	n := withASICs(t, "second.r1s1", "other.r1s2")
+	n.advance(time.Hour) // Sluice gets some time to correct an account by itself.
 	n.answers("vera", "GET /api/v1/gpus?node=rig", `"account":"second","worker":"r1s1"`, `"party":"host"`, `"party":"unlisted"`,
 		"wrong account: second")
 	n.answers("vito", "GET /api/v1/gpus?node=rig", `"account":"second","worker":"r1s1"`, `"party":"host"`, "!other")

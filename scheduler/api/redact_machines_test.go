@@ -90,6 +90,21 @@ func TestACustomerSeesOnlyItsOwnMachines(t *testing.T) {
 	expect.Equal(t, "events of its ASIC and the host's GPUs", len(event.Devices), 5)
 }
 
+func TestOnlyItsOwnerLearnsOfAMachinesHeat(t *testing.T) {
+	n := newHost(t)
+	for _, id := range []workload.DeviceID{"n01/0", "n02/0"} {
+		n.describe(id, func(d *workload.Device) { d.Symptoms = workload.SymptomHotCore })
+	}
+	n.samples["n01/0"] = hotCard(93_000, 311)
+	n.samples["n02/0"] = hotCard(91_000, 222)
+	n.answers("vito", "GET /api/v1/gpus?node=n02", "hot: 91 °C", `"incident":"hot/n02"`, `"severity":"warning"`, `["temperature"]`,
+		`"hot_from_milli_c":90000`, `"power_limit_w":222`, "!a.example")
+	for _, name := range []string{"vito", "bob"} {
+		n.answers(name, "GET /api/v1/gpus?node=n01", "n01/0", "!hot/", "!°C", "!warning", `!"temperature"`, "!90000", "!311", "!a.example")
+	}
+	n.answers("vito", "GET /api/v1/incidents", "91 °C", "!93 °C")
+}
+
 func TestACustomerSeesItsBillAndNoCostOfTheHost(t *testing.T) {
 	n := newHost(t)
 	n.pass(2 * time.Hour)

@@ -173,9 +173,12 @@ func (m *machine) addDetails(s *workload.Sample) {
 		s.MilliC = 0 // The sensors sit on the boards.
 	case m.baked, m.hot && s.Hashrate > 0:
 		s.MilliC = 108_000
+	case m.warm && s.Hashrate > 0:
+		s.MilliC = valueIf[int64](m.kind == workload.ASIC, 102_000, 92_000)
 	default:
 		s.MilliC = 65_000
 	}
+	s.FanStopped = m.limping && s.Hashrate > 0
 	if m.unmetered {
 		s.Watts = -1
 	}

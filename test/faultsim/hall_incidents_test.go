@@ -42,3 +42,38 @@ func TestAWeakMachineIsExplainedByItsOwnRate(t *testing.T) {
 		t.Errorf("got %q with %v, want %q and a plan's rate that is not called measured", x.GetVerdict(), x.GetNow(), want)
 	}
 }
+
+// symptomKeys lists the open incidents of devices that work on.
+func (h miningHall) symptomKeys() (keys []string) {
+	for _, i := range h.leader.operator.Incidents(asAdmin) {
+		if i.Kind.OfSymptom() {
+			keys = append(keys, i.Key)
+		}
+	}
+	return keys
+}
+
+func TestHeatAndAStoppedFanStayOpenThroughANewLeaderAndANewAgent(t *testing.T) {
+	h := runningHall(t, twoASICs(false))
+	warm, limping := h.asics.machines[0], h.asics.machines[1]
+	starts := []int{warm.starts, limping.starts}
+	warm.warm, limping.limping = true, true
+	h.playFor(45 * time.Second)
+	expect.Equal(t, "incidents after 45 s", h.symptomKeys(), nil)
+	h.playFor(45 * time.Second)
+	want := []string{"fan-stopped/" + string(h.asics.id), "hot/" + string(h.asics.id)}
+	expect.Equal(t, "incidents after 90 s", h.symptomKeys(), want)
+	for _, upset := range []func(){func() { h.lose(); h.replace() }, func() { h.asics.kill(); h.asics.begin() }} {
+		upset()
+		for range 60 {
+			h.playFor(2 * time.Second)
+			if h.leader != nil {
+				expect.Equal(t, "incidents meanwhile", h.symptomKeys(), want)
+			}
+		}
+	}
+	expect.Equal(t, "starts", []int{warm.starts, limping.starts}, starts)
+	warm.warm, limping.limping = false, false
+	h.playFor(90 * time.Second)
+	expect.Equal(t, "incidents after the repair", h.symptomKeys(), nil)
+}

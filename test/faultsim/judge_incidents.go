@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/explain"
@@ -27,6 +28,7 @@ func (w *world) checkIncidents() {
 			w.doubt(ruleFalseAlarm, i.Key, alarmTimeout, "says %q, want no incident", i.Text)
 		}
 	}
+	w.checkTroubles(open)
 	expect := func(r rule, subject, fault string, timeout time.Duration, tells func(incident.Incident) bool) {
 		if !slices.ContainsFunc(open, tells) {
 			w.doubt(r, subject+" "+fault, timeout, "and got no incident") // Each fault has its own timeout.
@@ -67,6 +69,25 @@ func (w *world) checkIncidents() {
 			expect(ruleOutage, s.name, "is below its minimum", progressTimeout, func(i incident.Incident) bool {
 				return i.Kind == incident.ServiceDown && strings.Contains(i.What, s.name)
 			})
+		}
+	}
+}
+
+// checkTroubles compares the list of devices with the incidents that name them.
+func (w *world) checkTroubles(open []incident.Incident) {
+	list, err := w.leader.operator.ListGpus(asAdmin, &sluicev1.ListGpusRequest{})
+	if err != nil {
+		w.fail(ruleAlarm, "the devices cannot be listed: %v", err)
+	}
+	for _, g := range list.GetGpus() {
+		worst := ""
+		if at := slices.IndexFunc(open, func(i incident.Incident) bool {
+			return !i.Harmless && slices.Contains(slices.Concat(i.Devices, i.Scattered), workload.DeviceID(g.GetId()))
+		}); at >= 0 {
+			worst = open[at].Key
+		}
+		if g.GetIncident() != worst || (g.GetTrouble() == "") != (worst == "") {
+			w.doubt(ruleAlarm, g.GetId()+" in the list", 0, "has the trouble %q of %q, want that of %q", g.GetTrouble(), g.GetIncident(), worst)
 		}
 	}
 }

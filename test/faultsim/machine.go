@@ -85,6 +85,8 @@ type machine struct {
 	namesMode bool
 	// A hot one lacks cooling, and an unheard one works on without answering its agent.
 	hot, unheard bool
+	// A warm one stays between the limit of an incident and that of a stop. A limping one hashes on without one of its fans.
+	warm, limping bool
 	// A baked one is hot without any work of its own. The guest that has borrowed a spare one runs nothing on it.
 	baked, spare     bool
 	rented           bool          // Somebody else uses it.

@@ -30,7 +30,8 @@ func (n *node) supervise(report nodeReport) []workload.Sample {
 	round := n.supervisor.Observe(n.control.Now(n.read()), &n.control.State, inputs)
 	for i, m := range n.machines {
 		d, old := n.supervisor.Describe(inputs[i].Device), m.device
-		if d.Health != old.Health || d.Code != old.Code || d.Defies != old.Defies || d.Slots != old.Slots || d.PowerRange != old.PowerRange {
+		if d.Health != old.Health || d.Code != old.Code || d.Defies != old.Defies || d.Slots != old.Slots || d.PowerRange != old.PowerRange ||
+			d.Symptoms != old.Symptoms {
 			n.w.tracef("%s is %s %s %s", d.ID, d.Health, d.Code, d.Note)
 			n.describe(d)
 		}

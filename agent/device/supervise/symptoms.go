@@ -24,8 +24,8 @@ const (
 const (
 	// workingLoad is the least utilisation of a GPU that works.
 	workingLoad workload.PPM = 500_000
-	// maxSampleGap is the most time for which one sample stands.
-	maxSampleGap = 30 * time.Second
+	// maxSampleSpan is the most time for which one sample stands.
+	maxSampleSpan = 30 * time.Second
 	// excessRejects is how many shares beyond workload.MaxRejectedShares the pool must reject. Chance does not
 	// explain that many.
 	excessRejects = 10
@@ -95,7 +95,7 @@ func (s *Supervisor) checkSymptoms(w *watch, in *Input, sample *workload.Sample,
 	past, settle := &w.symptoms, s.rules.Settle*3/2
 	var elapsed time.Duration
 	if past.sampled {
-		elapsed = min(now-past.sampledAt, maxSampleGap)
+		elapsed = min(now-past.sampledAt, maxSampleSpan)
 	}
 	past.sampled, past.sampledAt = true, now
 	before := s.memory.Symptoms[w.uuid]

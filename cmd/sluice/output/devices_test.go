@@ -20,3 +20,13 @@ func TestOnlyATerminalGetsTheManualsTerms(t *testing.T) {
 		expect.Equal(t, "terminal and pipe", []string{terminal.UseCell(g), pipe.UseCell(g)}, []string{want, g.GetUse()})
 	}
 }
+
+func TestADeadMachineIsOffline(t *testing.T) {
+	table := ViewFlags{Format: "table"}
+	terminal, pipe := Printer{OutTTY: true, View: table}, Printer{View: table}
+	asic := &sluicev1.Gpu{Use: "mining", Seen: "does not answer, may hash on", Defies: &sluicev1.Defies{Cause: "no-answer"},
+		Health: "degraded", HealthCode: "no-reading"}
+	onDeadNode := &sluicev1.Gpu{Use: "unknown"}
+	got := []string{terminal.UseCell(asic), pipe.UseCell(asic), terminal.UseCell(onDeadNode), pipe.UseCell(onDeadNode)}
+	expect.Equal(t, "uses", got, []string{"offline", "offline", "offline", "unknown"})
+}

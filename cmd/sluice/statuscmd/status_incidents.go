@@ -19,9 +19,9 @@ const (
 func addIncidentLines(l *output.Lines, all []*sluicev1.Incident) {
 	open := slices.DeleteFunc(slices.Clone(all), func(i *sluicev1.Incident) bool { return i.GetSeverity() == incident.SeverityInfo })
 	for _, i := range open[:min(len(open), shownIncidents)] {
-		l.Add(i.GetSeverity(), "%s: %s", i.GetWhat(), workload.OneLine(i.GetText(), maxIncidentText))
+		l.Add("incident", "%s (%s): %s", i.GetWhat(), i.GetSeverity(), workload.OneLine(i.GetText(), maxIncidentText))
 	}
-	if len(open) > 0 {
-		l.Add("incidents", "%d open; sluice incident list says what to do", len(open))
+	if more := len(open) - shownIncidents; more > 0 {
+		l.Add("incident", "and %d more: sluice incident list", more)
 	}
 }

@@ -30,3 +30,18 @@ func TestAStoppedFanIsNamed(t *testing.T) {
 		expect.Equal(t, reply, r.Sample(1).FanFault, want)
 	}
 }
+
+func TestAHashingMinerReportsItsSlowestFanAndAStoppedOne(t *testing.T) {
+	for fields, want := range map[string][]any{
+		`"fan_num":2,"fan1":5100,"fan2":4800`:          {int64(4800), false},
+		`"fan_num":2,"fan1":0,"fan2":4800`:             {int64(4800), true},
+		`"fan_num":2,"fan1":0,"fan5":4800,"fan6":4700`: {int64(4700), false},
+		`"fan_num":2,"fan1":0,"fan2":0`:                {int64(0), false}, // It is cooled by liquid.
+	} {
+		stats := `"STATS":[{"BMMiner":"1","Type":"Antminer S19"},{"Elapsed":9000,"GHS 5s":95000,` + fields + `}]`
+		r, err := parse.Replies([]byte(minertest.Envelope("bmminer", stats)))
+		expect.NoError(t, err)
+		s := r.Sample(1)
+		expect.Equal(t, fields, []any{s.FanRPM, s.FanStopped}, want)
+	}
+}
