@@ -47,3 +47,22 @@ func TestAMinersLogOutlastsItsRunWithoutSecrets(t *testing.T) {
 		return len(access.MinerRuns("n1/0", filepath.Join(c.DataDir, access.MinerLogsDir))) == access.KeptMinerLogs
 	})
 }
+
+func TestACrashedMinersLogStaysOnceItsDeviceIsParked(t *testing.T) {
+	t.Parallel()
+	l := newLeader(t)
+	c := config(t.TempDir(), l.address)
+	run(t, c)
+	l.connected(1)
+	order := minerOf(0, 1)
+	order.Mine.Command = []string{"/bin/sh", "-c", "echo out of memory; exit 3"}
+	l.send(private, nil, order)
+	wait.Until(t, "the crashed miner's log is kept", func() bool {
+		return len(access.MinerRuns("n1/0", filepath.Join(c.DataDir, access.MinerLogsDir))) > 0
+	})
+	l.send(private, nil)
+	l.mu.Lock()
+	l.stream.Send(&pb.ServerMessage{Body: &pb.ServerMessage_Log{Log: &pb.LogRequest{Id: 1, Device: "n1/0", Follow: true}}})
+	l.mu.Unlock()
+	l.awaitLog(1, "out of memory\n")
+}
