@@ -3,7 +3,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -16,7 +15,6 @@ import (
 	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/api/admin"
 	"github.com/sluice-project/sluice/scheduler/api/metrics"
-	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/auth/login"
 	"github.com/sluice-project/sluice/scheduler/connect/notify"
 	"github.com/sluice-project/sluice/scheduler/connect/tracing"
