@@ -49,7 +49,7 @@ func CheckChange(before, after *config.Set) (warnings []string) {
 			}
 		}
 	}
-	warnings = slices.Compact(warnings)
+	warnings = append(slices.Compact(warnings), checkTunings(before, after)...)
 	if more := len(warnings) - maxWarnings; more > 0 {
 		return append(warnings[:maxWarnings], fmt.Sprintf("further implausible amounts: %d", more))
 	}
