@@ -56,9 +56,15 @@ func (v moneyVerb) describe(d *pb.DayCost, currency string, period CostPeriod) s
 	if d.GetPath() {
 		when += " to the end of the path"
 	}
-	basis := ", at " + d.GetPrices()
+	basis := ""
+	if !d.GetExactPrices() {
+		basis = " at " + d.GetPrices()
+	}
 	if n := d.GetSampledDays(); n > 0 && period == Total {
-		basis = ", estimated from " + display.Count(n, "day") + " at " + d.GetPrices()
+		basis = " estimated from " + display.Count(n, "day") + basis
+	}
+	if basis != "" {
+		basis = "," + basis
 	}
 	if !d.GetKnown() {
 		return "an unknown amount" + when + ", as energy has no price in some hour"
@@ -71,6 +77,9 @@ func (v moneyVerb) describe(d *pb.DayCost, currency string, period CostPeriod) s
 func DescribePlanCost(p *pb.PolicyPlan) (verb, text string) {
 	if len(p.GetUnpriced()) > 0 {
 		return "costs", "not known: energy has no price at " + strings.Join(p.GetUnpriced(), ", ")
+	}
+	if p.GetUnmeasured() {
+		return "costs", "not known until the cards have measured their hashrate and draw"
 	}
 	cur, rate := p.GetCurrency(), p.GetCostMicroPerHour()
 	v := verbFor(rate)
@@ -87,9 +96,25 @@ func DescribePlanCost(p *pb.PolicyPlan) (verb, text string) {
 	if costs == nil && p.GetDay() != nil { // An older server prices no week.
 		costs = append(costs, v.describe(p.GetDay(), cur, NextDay))
 	}
-	now := v.object(rate, workload.RateInWords(workload.Rate(max(rate, -rate)), cur))
+	now := v.object(rate, planRate(p, max(rate, -rate)))
 	if p.GetBelowResolution() {
 		now = "too little to measure"
 	}
-	return string(v), strings.Join(append(costs, now+" in this hour"), "; ")
+	return string(v), strings.Join(append(costs, now+atPresent(p)), "; ")
+}
+
+// planRate words an amount per hour in the plan's unit of time.
+func planRate(p *pb.PolicyPlan, microPerHour int64) string {
+	if p.GetPerDay() {
+		return workload.AmountInWords(workload.Money(24*microPerHour), p.GetCurrency()) + "/day"
+	}
+	return workload.RateInWords(workload.Rate(microPerHour), p.GetCurrency())
+}
+
+// atPresent follows a rate that holds only for the present prices and jobs.
+func atPresent(p *pb.PolicyPlan) string {
+	if p.GetPerDay() {
+		return " at present"
+	}
+	return " in this hour"
 }

@@ -37,7 +37,7 @@ func PreviewLines(p *pb.PolicyPlan) []*pb.PreviewLine {
 	if p.GetInert() {
 		l.add("changes", "no device and no money")
 	} else {
-		l.addEffects(p.GetEffects())
+		l.addEffects(p)
 		l.addMoney(p)
 		l.addMoves(p)
 		l.addPeriod(p)
@@ -51,13 +51,49 @@ func PreviewLines(p *pb.PolicyPlan) []*pb.PreviewLine {
 	return l
 }
 
-func (l *previewLines) addEffects(effects []*pb.PlannedEffect) {
+// addEffects begins with the jobs that stop, in the words that every other action has for them. An older server sends only
+// the effects.
+func (l *previewLines) addEffects(p *pb.PolicyPlan) {
+	effects := p.GetEffects()
+	if p.GetStops() != nil {
+		l.addStops(p)
+		effects = slices.DeleteFunc(slices.Clone(effects), stopsJobs)
+	}
 	for _, e := range effects[:min(len(effects), maxEffectLines)] {
 		l.add(e.GetWhen(), describeEffect(e)).Code = e.GetCode()
 	}
 	if more := len(effects) - maxEffectLines; more > 0 {
 		l.add("also", display.Count(more, "smaller effect")+"; sluice policy plan -o json lists all")
 	}
+}
+
+func stopsJobs(e *pb.PlannedEffect) bool { return e.GetKind() == "job-stop" }
+
+// isStopped reports whether the plan's effects have told of a job's stop.
+func isStopped(p *pb.PolicyPlan, job string) bool {
+	return slices.ContainsFunc(p.GetEffects(), func(e *pb.PlannedEffect) bool { return stopsJobs(e) && slices.Contains(e.GetJobs(), job) })
+}
+
+func (l *previewLines) addStops(p *pb.PolicyPlan) {
+	for _, j := range p.GetStops().GetJobs() {
+		l.add("stops", j.GetText()).Detail = describeLostTime(p, j.GetId())
+	}
+	if summary := p.GetStops().GetSummary(); summary != "" {
+		l.add("stops", summary)
+	}
+}
+
+// playedPeriod returns the period whose jobs and targets a preview tells of.
+func playedPeriod(p *pb.PolicyPlan) *pb.DayCost { return cmp.Or(p.GetWeek(), p.GetTotal(), p.GetDay()) }
+
+// describeLostTime says how much less some jobs run in the played period, or returns "".
+func describeLostTime(p *pb.PolicyPlan, jobs ...string) string {
+	isOther := func(d *pb.DisplacedJob) bool { return !slices.Contains(jobs, d.GetJob()) }
+	displaced := slices.DeleteFunc(slices.Clone(playedPeriod(p).GetDisplaced()), isOther)
+	if len(displaced) == 0 {
+		return ""
+	}
+	return "lost time and pay: " + DescribeDisplaced(displaced, p.GetCurrency())
 }
 
 // addMoney begins with the dates, since a change for June costs nothing today.
@@ -79,8 +115,13 @@ func (l *previewLines) addMoney(p *pb.PolicyPlan) {
 	if restart := p.GetTotal().GetRestartCost(); restart > 0 {
 		l.add("afterwards", DescribeWarmUpCost(restart, cur))
 	}
-	if before, after := p.GetBefore(), p.GetAfter(); before != nil && after != nil {
-		change := func(from, to int64) string { return display.PerHour(from, cur) + " -> " + display.PerHour(to, cur) }
+	if before, after := p.GetBefore(), p.GetAfter(); before != nil && after != nil && !p.GetUnmeasured() {
+		change := func(from, to int64) string {
+			if p.GetPerDay() {
+				return planRate(p, from) + " -> " + planRate(p, to)
+			}
+			return display.PerHour(from, cur) + " -> " + display.PerHour(to, cur)
+		}
 		net := l.add("net", change(before.GetNet(), after.GetNet())+presentTimeSuffix(p))
 		net.Detail = "revenue " + change(before.GetRevenue(), after.GetRevenue()) + "; energy " + change(before.GetEnergy(), after.GetEnergy())
 		net.Minor = before.GetNet() == after.GetNet()
@@ -96,24 +137,42 @@ func (l *previewLines) addMoves(p *pb.PolicyPlan) {
 		l.add("moves", "no device"+presentTimeSuffix(p))
 	}
 	for _, m := range p.GetMoves() {
-		l.add("moves", describeMove(m)).Minor = hasEffects
+		if !isStopped(p, strings.TrimPrefix(NameUse(m.GetFrom()), "job ")) {
+			l.add("moves", describeMove(m)).Minor = hasEffects
+		}
 	}
 	if n := p.GetAnywayDevices(); n > 0 {
 		l.add("anyway", display.Count(n, "device")+" will do something else, with this change or without it").Minor = true
 	}
 }
 
+// addDisplaced names the jobs that run less in the played period, apart from those whose stop has been told.
+func (l *previewLines) addDisplaced(p *pb.PolicyPlan) {
+	var running, queued []string
+	for _, id := range p.GetDisplaced() {
+		isQueued := func(d *pb.DisplacedJob) bool { return d.GetJob() == id && d.GetQueued() }
+		switch {
+		case isStopped(p, id):
+		case slices.ContainsFunc(playedPeriod(p).GetDisplaced(), isQueued):
+			queued = append(queued, id)
+		default:
+			running = append(running, id)
+		}
+	}
+	if len(running) > 0 {
+		l.add("preempts", nameJobs(running)).Detail = describeLostTime(p, running...)
+	} else if !slices.ContainsFunc(p.GetEffects(), stopsJobs) {
+		l.add("preempts", "no job").Minor = true
+	}
+	if len(queued) > 0 {
+		l.add("delays", nameJobs(queued)).Detail = describeLostTime(p, queued...)
+	}
+}
+
 // addPeriod adds what the played period says of jobs and targets.
 func (l *previewLines) addPeriod(p *pb.PolicyPlan) {
-	period := cmp.Or(p.GetWeek(), p.GetTotal(), p.GetDay())
-	preempts := l.add("preempts", "no job")
-	preempts.Minor = len(p.GetDisplaced()) == 0
-	if len(p.GetDisplaced()) > 0 {
-		preempts.Text = nameJobs(p.GetDisplaced())
-	}
-	if len(period.GetDisplaced()) > 0 {
-		preempts.Detail = "lost time and pay: " + DescribeDisplaced(period.GetDisplaced(), p.GetCurrency())
-	}
+	period := playedPeriod(p)
+	l.addDisplaced(p)
 	for _, t := range p.GetTargets() {
 		target := l.add("target", DescribeTarget(t))
 		target.Code = t.GetCode()
@@ -136,10 +195,10 @@ func summarizePlan(p *pb.PolicyPlan) string {
 	when := largest.GetWhen()
 	text := strings.ToUpper(when[:1]) + when[1:] + ", " + describeEffect(largest) + "."
 	cost := p.GetCostMicroPerHour()
-	if cost == 0 || isDated(largest) || p.GetBelowResolution() || len(p.GetUnpriced()) > 0 {
+	if cost == 0 || isDated(largest) || p.GetBelowResolution() || p.GetUnmeasured() || len(p.GetUnpriced()) > 0 {
 		return text
 	}
-	return fmt.Sprintf("%s The change %s about %s.", text, verbFor(cost), workload.RateInWords(workload.Rate(max(cost, -cost)), p.GetCurrency()))
+	return fmt.Sprintf("%s The change %s about %s.", text, verbFor(cost), planRate(p, max(cost, -cost)))
 }
 
 func describeMove(m *pb.PlannedMove) string {
@@ -163,12 +222,12 @@ func NameUse(use string) string {
 	return strings.TrimPrefix(use, string(workload.Training)+" ")
 }
 
-// presentTimeSuffix returns " in this hour" or " today" if the change also has later effects, so that a figure is
+// presentTimeSuffix returns atPresent or " today" if the change also has later effects, so that a figure is
 // not mistaken for a lasting one. Otherwise it returns "".
 func presentTimeSuffix(p *pb.PolicyPlan) string {
 	switch {
 	case len(p.GetFirstDays()) > 0 || (len(p.GetDates()) == 0 && slices.ContainsFunc(p.GetEffects(), isDated)):
-		return " in this hour"
+		return atPresent(p)
 	case len(p.GetDates()) > 0:
 		return " today"
 	}

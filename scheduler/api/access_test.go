@@ -42,6 +42,7 @@ var routes = map[string]string{
 	"ApplyService": apart, "ScaleService": apart, "ListServices": apart, "GetService": apart, "DeleteService": apart, "ListEndpoints": apart,
 	"GetTrend":      apart, // It shows no document, and objects_test.go has its rights.
 	"GpuLogs":       apart,
+	"PreviewStops":  apart,
 	"ListProposals": apart, "JudgeProposal": apart,
 	"ListCalls": apart, "GetProof": apart, "GetQuarters": apart,
 	"ListAudit": apart, "GetAuditHead": apart, "VerifyAudit": apart,
@@ -60,6 +61,7 @@ var bodies = map[string]string{
 	"ApplyPolicy": "{kind: Target, name: t, use: training, max: 90%}", "IssueToken": `{"kind":"person","name":"x","roles":["viewer"]}`,
 	"SignalJob": `{"signal":"USR1"}`, "TendDevices": `{"devices":["n01/0"],"action":"locate"}`,
 	"DeleteJobFiles":  `{"path":"x"}`,
+	"PreviewStops":    `{"drain":{"nodes":["n01"]}}`,
 	"PriceJob":        "{kind: Job, name: other, gang: {gpus: 1}, run: {command: [x]}, limits: {time: 1h}}",
 	"ComparePolicies": `{"days":1,"variants":[{"document":"{kind: Target, name: t, measure: devices, of: owned, use: training, max: 90%}"}]}`,
 	"SetSecret":       `{"name":"hf-token","value":"Y2FuYXJ5"}`, "DeleteSecret": `{"name":"hf-token"}`, "RevokeToken": `{"name":"x"}`,

@@ -82,7 +82,11 @@ func (o *operator) ComparePolicies(ctx context.Context, req *sluicev1.ComparePol
 	if m.PublishedUntilMs < m.ToMs {
 		m.Notes = append(m.Notes, "energy prices are published until "+time.UnixMilli(m.PublishedUntilMs).In(zone).Format("2006-01-02 15:04")+"; later hours (~) repeat the week before")
 	}
-	m.Notes = append(m.Notes, "this assumes today's devices, and "+result.Assumes)
+	assumes := "this assumes today's devices"
+	if result.Assumes != "" {
+		assumes += ", and " + result.Assumes
+	}
+	m.Notes = append(m.Notes, assumes)
 	if demand.GPUHoursPerDay > 0 && !demandAlone {
 		m.Notes = append(m.Notes, fmt.Sprintf("every policy also meets %d GPU-hours a day at %s", demand.GPUHoursPerDay, workload.BidInWords(demand.Bid, m.Currency)))
 	}

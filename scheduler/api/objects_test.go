@@ -90,6 +90,10 @@ var deeds = map[string][]deed{
 		{"over that of mate", `{"document":"{kind: Service, name: chat, tenant: research, job: {gang: {gpus: 1}, run: {command: [x]}}, serve: {load: [n]}}"}`, ofMate, ""},
 		{"one that lends", `{"dry_run":true,"document":"{kind: Service, name: new, tenant: research, job: {gang: {gpus: 4}}, lend: {to: slurm}}"}`, "admin", ""},
 	},
+	"PreviewStops": {
+		{"a cancellation of mate's job", `{"cancel_jobs":["1"]}`, ofMate, ""},
+		{"the deletion of mate's service", `{"delete_service":{"name":"chat"}}`, ofMate, ""},
+	},
 	"ScaleService":  {{"of mate", `{"name":"chat","min":2,"max":2}`, ofMate, ""}},
 	"DeleteService": {{"of mate", `{"name":"chat"}`, ofMate, ""}},
 	"GetService":    {{"of mate", `{"name":"chat"}`, ofMate, "canary-chat"}},

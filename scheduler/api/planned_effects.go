@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -22,16 +23,15 @@ func plannedEffects(effects []preview.Effect, zone *time.Location) (list []*slui
 }
 
 func describeWhen(w preview.When, zone *time.Location) string {
-	local := w.At.Time().In(zone)
 	switch {
+	case w.At != 0 && w.Delayed:
+		return "soon after " + wire.DescribeDate(int64(w.At), zone)
+	case w.At != 0:
+		return "on " + wire.DescribeDate(int64(w.At), zone)
 	case w.Delayed:
 		return "soon"
-	case w.At == 0:
-		return "at once"
-	case local.Hour() == 0 && local.Minute() == 0:
-		return "on " + local.Format(time.DateOnly)
 	}
-	return "on " + local.Format("2006-01-02 15:04 MST")
+	return "at once"
 }
 
 func plannedOrder(o preview.Order) *sluicev1.PlannedOrder {

@@ -141,7 +141,8 @@ func (o *operator) PlanPolicy(ctx context.Context, req *sluicev1.PlanPolicyReque
 
 func dayCost(c whatif.Cost, currency string, period wire.CostPeriod) *sluicev1.DayCost {
 	m := &sluicev1.DayCost{FromMs: int64(c.From), UntilMs: int64(c.Until), Cost: int64(c.Amount), RestartCost: int64(c.Restart), Known: c.Known, Prices: c.Prices,
-		Displaced: displacedJobs(c.Displaced), Targets: targetOutcomes(c.Targets), Path: c.Path, SampledDays: c.SampledDays, Assumes: c.Assumes}
+		Displaced: displacedJobs(c.Displaced), Targets: targetOutcomes(c.Targets), Path: c.Path, SampledDays: c.SampledDays, Assumes: c.Assumes,
+		ExactPrices: c.ExactPrices}
 	m.Text = wire.DescribeCost(m, currency, period)
 	for _, t := range m.Targets {
 		t.Text = wire.DescribeShare(t, c.SampledDays > 0)
@@ -151,7 +152,7 @@ func dayCost(c whatif.Cost, currency string, period wire.CostPeriod) *sluicev1.D
 
 func displacedJobs(jobs []whatif.Displaced) (out []*sluicev1.DisplacedJob) {
 	for _, d := range jobs {
-		out = append(out, &sluicev1.DisplacedJob{Job: d.Job.String(), GpuMs: d.Millis, PayMicro: int64(d.Pay)})
+		out = append(out, &sluicev1.DisplacedJob{Job: d.Job.String(), GpuMs: d.Millis, PayMicro: int64(d.Pay), Queued: d.Queued})
 	}
 	return out
 }
@@ -175,9 +176,26 @@ func (o *operator) preview(ctx context.Context, v *state.View, c change.Change) 
 	}
 	m.Effects = plannedEffects(p.Effects, c.After.Zone())
 	m.Displaced = stoppedJobs(m)
+	if len(p.Stops.Jobs) > 0 {
+		m.Stops = stopPreview(rights(ctx, v), v, p.Stops, c.After.Zone())
+	}
+	m.Unmeasured, m.PerDay = p.Unmeasured, isRig(v)
 	m.Inert, m.Warnings = c.Inert, plausible.CheckChange(v.Policy, c.After)
 	o.previews.record(c.Digest(v.Policy), m)
 	return m, nil
+}
+
+// maxRigDevices is the most devices of a rig, whose owner counts money by the day.
+const maxRigDevices = 16
+
+// isRig reports whether the cluster is a few devices of one owner.
+func isRig(v *state.View) bool {
+	for d := range v.Policy.OfKind(config.KindTenant) {
+		if d.Name != string(workload.Spec{}.Default().Tenant) { // The set-up writes this one.
+			return false
+		}
+	}
+	return v.Devices.Len() <= maxRigDevices
 }
 
 func (o *operator) ApplyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyRequest) (*sluicev1.ApplyPolicyResponse, error) {

@@ -27,7 +27,7 @@ func (p *previews) record(digest string, m *sluicev1.PolicyPlan) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.list = slices.DeleteFunc(p.list, func(o previewed) bool { return o.digest == digest })
-	p.list = append(p.list, previewed{digest, config.Foreseen{Devices: m.GetMovedDevices(), Cost: m.GetCostMicroPerHour(), Currency: m.GetCurrency(), Unclear: m.GetBelowResolution() || len(m.GetUnpriced()) > 0}})
+	p.list = append(p.list, previewed{digest, config.Foreseen{Devices: m.GetMovedDevices(), Cost: m.GetCostMicroPerHour(), Currency: m.GetCurrency(), Unclear: m.GetBelowResolution() || m.GetUnmeasured() || len(m.GetUnpriced()) > 0}})
 	p.list = p.list[max(len(p.list)-keptPreviews, 0):]
 }
 

@@ -137,6 +137,7 @@ var customerRequests = map[string][]string{
 	"GetTrend":       {"?job=1", "?device=asics/0"},
 	"UpdateJob":      {` {"name":"other"}`, ` {"bid_micro_per_hour":2000}`},
 	"ApplyService":   {" " + serviceBidding("chat", "9")},
+	"PreviewStops":   {` {"requeue_jobs":["1"]}`, ` {"scale_service":{"name":"chat","min":1,"max":1}}`},
 	"ScaleService":   {` {"min":1,"max":1}`},
 	"SetSecret":      {" " + bodies["SetSecret"]},
 	"DeleteSecret":   {" " + bodies["DeleteSecret"]},

@@ -60,10 +60,33 @@ func (o *operator) applyService(ctx context.Context, v *state.View, spec workloa
 	if err != nil {
 		return nil, err
 	}
+	applied, m, err := o.prepareService(ctx, v, spec, req, scales)
+	if err != nil {
+		return nil, err
+	}
+	spec = applied.Spec
+	m.Warnings = slices.Concat(m.Warnings, o.warnOfReplicaStops(ctx, v, spec), warnOfLoan(spec))
+	if req.GetDryRun() {
+		m.Service = &sluicev1.Service{Name: spec.Job.Name, Tenant: string(spec.Job.Default().Tenant)}
+		return m, nil
+	}
+	if _, _, err := o.commit(ctx, state.Command{Request: id, Service: &applied}); err != nil {
+		return nil, err
+	}
+	v = o.core.View()
+	if svc, known := v.Services[spec.ID()]; known {
+		m.Service = o.service(rights(ctx, v), v, svc)
+	}
+	return m, nil
+}
+
+// prepareService admits a spec, and returns its command with the outcome and the warnings that need no planner.
+func (o *operator) prepareService(ctx context.Context, v *state.View, spec workload.ServiceSpec,
+	req *sluicev1.ApplyServiceRequest, scales bool) (applied state.ServiceApplied, m *sluicev1.ApplyServiceResponse, err error) {
 	job, whole := o.capacity.resolveGang(v, spec.Job)
 	job.Tenant = ownTenant(ctx, v, job.Tenant)
 	if err := o.pinServiceInputs(ctx, &job); err != nil {
-		return nil, placedInService(serviceFile(req), req.GetDocument(), err)
+		return applied, nil, placedInService(serviceFile(req), req.GetDocument(), err)
 	}
 	spec.Job = job
 	if old, known := v.Services[spec.ID()]; known && scales { // A model that has joined since must not make a new revision.
@@ -74,27 +97,15 @@ func (o *operator) applyService(ctx context.Context, v *state.View, spec workloa
 		err = o.checkCode(ctx, v, job)
 	}
 	if err != nil {
-		return nil, placedInService(serviceFile(req), req.GetDocument(), err)
+		return applied, nil, placedInService(serviceFile(req), req.GetDocument(), err)
 	}
 
 	old := v.Services[spec.ID()]
 	keepsFailure, failed := keepsFailedUpdate(v, old, scales || old.ChangesOnlyNumbers(spec))
-	m := &sluicev1.ApplyServiceResponse{Outcome: serviceOutcome(old, spec, req.GetDocument(), keepsFailure),
-		Warnings: slices.Concat(warnings(v, job), admitted.Warnings, whole, failed, o.warnOfReplicaStops(ctx, v, spec), warnOfLoan(spec))}
-	if req.GetDryRun() {
-		m.Service = &sluicev1.Service{Name: job.Name, Tenant: string(job.Default().Tenant)}
-		return m, nil
-	}
-	applied := &state.ServiceApplied{Spec: spec, YAML: req.GetDocument(), Over: old.Applied, MaxDocuments: admitted.MaxDocuments, Limits: serviceLimits(ctx, v, job.Default().Tenant)}
-	applied.KeepsFailure = keepsFailure
-	if _, _, err := o.commit(ctx, state.Command{Request: id, Service: applied}); err != nil {
-		return nil, err
-	}
-	v = o.core.View()
-	if svc, known := v.Services[spec.ID()]; known {
-		m.Service = o.service(rights(ctx, v), v, svc)
-	}
-	return m, nil
+	m = &sluicev1.ApplyServiceResponse{Outcome: serviceOutcome(old, spec, req.GetDocument(), keepsFailure),
+		Warnings: slices.Concat(warnings(v, job), admitted.Warnings, whole, failed)}
+	return state.ServiceApplied{Spec: spec, YAML: req.GetDocument(), Over: old.Applied, MaxDocuments: admitted.MaxDocuments,
+		Limits: serviceLimits(ctx, v, job.Default().Tenant), KeepsFailure: keepsFailure}, m, nil
 }
 
 // warnOfLoan says what a service that lends nodes can cost.
@@ -169,6 +180,15 @@ func findService(r identity.Rights, v *state.View, tenant, name string) (state.S
 	return state.Service{}, workload.Errorf(workload.Invalid, "%d tenants have a service %s", len(found), name).Hint("name the tenant too, as in %s", found[0].Spec.ID())
 }
 
+// controlledService is findService for a caller who wants to change or delete it.
+func controlledService(r identity.Rights, v *state.View, tenant, name string) (state.Service, error) {
+	svc, err := findService(r, v, tenant, name)
+	if err != nil {
+		return svc, err
+	}
+	return svc, checkControl(r, svc)
+}
+
 // visibleServices lists the services that the caller may see, of the given tenants or of all.
 func visibleServices(r identity.Rights, v *state.View, tenants []string) (list []state.Service) {
 	for _, id := range v.ServiceIDs() {
@@ -232,11 +252,8 @@ func (o *operator) DeleteService(ctx context.Context, req *sluicev1.DeleteServic
 		return nil, err
 	}
 	r := rights(ctx, v)
-	svc, err := findService(r, v, req.GetTenant(), req.GetName())
+	svc, err := controlledService(r, v, req.GetTenant(), req.GetName())
 	if err != nil {
-		return nil, err
-	}
-	if err := checkControl(r, svc); err != nil {
 		return nil, err
 	}
 	if _, _, err := o.commit(ctx, state.Command{Request: id, ServiceDeleted: &state.ServiceDeleted{Service: svc.Spec.ID(), Over: svc.Applied}}); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
@@ -16,13 +17,19 @@ func (o *operator) ScaleService(ctx context.Context, req *sluicev1.ScaleServiceR
 	if err != nil {
 		return nil, err
 	}
-	r := rights(ctx, v)
-	svc, err := findService(r, v, req.GetTenant(), req.GetName())
+	scaled, apply, err := scaledService(rights(ctx, v), v, req)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkControl(r, svc); err != nil {
-		return nil, err
+	return o.applyService(ctx, v, scaled, apply, true)
+}
+
+// scaledService returns a service's spec with new numbers, and the request that applies it.
+func scaledService(r identity.Rights, v *state.View,
+	req *sluicev1.ScaleServiceRequest) (scaled workload.ServiceSpec, apply *sluicev1.ApplyServiceRequest, err error) {
+	svc, err := controlledService(r, v, req.GetTenant(), req.GetName())
+	if err != nil {
+		return scaled, nil, err
 	}
 	document := svc.YAML.String()
 	for _, number := range []struct {
@@ -33,19 +40,18 @@ func (o *operator) ScaleService(ctx context.Context, req *sluicev1.ScaleServiceR
 			continue
 		}
 		if document, err = config.SetReplicas(document, number.key, int(*number.value)); err != nil {
-			return nil, err
+			return scaled, nil, err
 		}
 	}
-	scaled, err := config.ParseService("service", []byte(document))
-	if err != nil {
-		return nil, err
+	if scaled, err = config.ParseService("service", []byte(document)); err != nil {
+		return scaled, nil, err
 	}
 	scaled.Job.Tenant = svc.Spec.Job.Tenant            // A document without a tenant meant its author's, who may not be the caller.
 	if scaled.Job.Gang.Part != (workload.PartWish{}) { // Today's fleet may offer other slices, which would make a new revision.
 		scaled.Job.Gang = svc.Spec.Job.Gang
 	}
 	scaled.Job.Run.Data = svc.Spec.Job.Run.Data // So would a newer version of a data set.
-	return o.applyService(ctx, v, scaled, &sluicev1.ApplyServiceRequest{Document: document, RequestId: req.GetRequestId()}, true)
+	return scaled, &sluicev1.ApplyServiceRequest{Document: document, RequestId: req.GetRequestId()}, nil
 }
 
 // keepsFailedUpdate reports whether a change leaves a failed update alone, and warns its author of the result.

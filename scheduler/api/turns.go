@@ -32,7 +32,7 @@ var (
 // kindOfMethod lists the methods whose work or answer grows with what a tenant has stored.
 var kindOfMethod = map[string]callKind{
 	"ListJobs": listCalls, "ListServices": listCalls,
-	"GetJob": readCalls, "GetService": readCalls, "GetTrend": readCalls,
+	"GetJob": readCalls, "GetService": readCalls, "GetTrend": readCalls, "PreviewStops": readCalls,
 	"ExplainJob": reportCalls, "PriceJob": reportCalls, "GetBooks": reportCalls, "ListAudit": reportCalls,
 	"GetPlaceTrend": reportCalls, "ExplainDip": reportCalls, "ListPastIncidents": reportCalls,
 	"SubmitJob": changeCalls, "UpdateJob": changeCalls, "CancelJob": changeCalls, "HoldJob": changeCalls,

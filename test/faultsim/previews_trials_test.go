@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 )
@@ -57,7 +58,25 @@ func TestAMeasurementDoesNotLastThroughAPreviewsWeek(t *testing.T) {
 			t.Errorf("%s: got a cost of %d micro-USD, want at most %d", edit, got, want)
 		}
 		expect.Equal(t, edit+": the cost of an hour", plan.CostMicroPerHour, 0)
+		_, cost := wire.DescribePlanCost(plan)
+		expect.Equal(t, edit+": its cost is unknown", strings.HasPrefix(cost, "not known"), strings.Contains(edit, "tuning"))
 	}
+}
+
+func TestParkingACardBeforeItsFirstMeasurementHasNoKnownCost(t *testing.T) {
+	h := previewHall{newMiningHall(t, 1, hallSpec{asics: stockASIC.times(1), power: 0.04})}
+	h.addNode("learner", h.gpus.site, "", g3)
+	h.start()
+	const park = "{kind: Override, name: o, reason: r, use: park, scope: {node: learner}}"
+	h.await("a measurement", 5*time.Minute, func() bool {
+		d := h.state.Devices.Ref("learner/0")
+		return d != nil && d.Intent() == state.IntentTrial
+	})
+	plan, _ := h.preview(park)
+	expect.Equal(t, "the cost is unknown during the measurement", plan.Unmeasured, true)
+	h.watchUntilRest(time.Minute)
+	plan, _ = h.preview(park)
+	expect.Equal(t, "the cost is unknown afterwards", plan.Unmeasured, false)
 }
 
 func TestAPreviewNamesACoinWithoutAPrice(t *testing.T) {

@@ -1,10 +1,8 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
@@ -16,11 +14,7 @@ import (
 
 // DrainNodes drains all the named nodes, or none.
 func (s *Service) DrainNodes(ctx context.Context, req *sluicev1.DrainNodesRequest) (*sluicev1.DrainNodesResponse, error) {
-	order := &state.NodesDrained{Nodes: distinct[workload.NodeID](req.Nodes), Reason: cmp.Or(part.Clip(req.Reason), "maintenance"),
-		DrainTerms: state.DrainTerms{Update: req.Update, Reboot: req.Reboot, Stay: req.Stay, AtOnce: int(req.AtOnce), Force: req.Force}}
-	if req.WithinMs != nil { // Clamping prevents an overflow, and the log still refuses a bad value.
-		order.Within = new(time.Duration(min(max(*req.WithinMs, -1), int64(state.MaxLeap)+1)) * time.Millisecond)
-	}
+	order := part.DrainOrder(req)
 	index, err := s.commitMaintenance(ctx, order.Nodes, state.Command{Request: part.RequestID(ctx, req.RequestId, "drain"), Drain: order})
 	if err != nil {
 		return nil, wire.ToStatus(err)

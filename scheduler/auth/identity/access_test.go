@@ -93,7 +93,7 @@ func TestWhoMayCallWhat(t *testing.T) {
 	}
 	for _, reads := range []string{"GetFleet", "GetFleetPast", "GetPlaceTrend", "ExplainDip", "ListPastIncidents", "GetTrend", "GetStatus", "ListNodes", "ListGpus", "ListJobs", "GetJob", "JobLogs", "ReadJobFiles", "ListJobFiles", "GetDiskUsage",
 		"ExplainGpu", "ExplainJob", "ListPolicies", "ExplainTarget", "ListTargets", "GetTargetHistory", "GetObligations", "GetAnswerProgress",
-		"PlanPolicy", "ComparePolicies", "GetPlanAhead", "PriceJob", "PriceRent", "GetTimeline", "GetMoney", "GetBooks", "ListMonths", "ReviewMonth", "GetPower", "ListPayments", "GetBridge", "GetTenantCosts", "ExportBooks", "VerifyLedger", "CheckFeed", "ListCoins", "Watch", "ListIncidents", "GetCaller", "ListLegacy"} {
+		"PreviewStops", "PlanPolicy", "ComparePolicies", "GetPlanAhead", "PriceJob", "PriceRent", "GetTimeline", "GetMoney", "GetBooks", "ListMonths", "ReviewMonth", "GetPower", "ListPayments", "GetBridge", "GetTenantCosts", "ExportBooks", "VerifyLedger", "CheckFeed", "ListCoins", "Watch", "ListIncidents", "GetCaller", "ListLegacy"} {
 		want["Operator/"+reads] = people
 	}
 	callers := map[string]Caller{"nobody": {}}

@@ -103,6 +103,7 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Operator/HoldJob":      submitters,
 	"/sluice.v1.Operator/ReleaseJob":   submitters,
 	"/sluice.v1.Operator/RequeueJob":   submitters,
+	"/sluice.v1.Operator/PreviewStops": readers,
 	"/sluice.v1.Operator/UpdateJob":    submitters,
 	"/sluice.v1.Operator/SignalJob":    submitters,
 	"/sluice.v1.Operator/ExecJob":      submitters,

@@ -20,9 +20,9 @@ func newFork(v *state.View, now, wall workload.Instant) fork {
 	return fork{state.ForkUnbooked(v, now), v, now, wall}
 }
 
-func (f fork) apply(c state.Command) {
+func (f fork) apply(c state.Command) state.Result {
 	c.At, c.Wall = f.now, f.wall
-	f.Apply(f.Index+1, c)
+	return f.Apply(f.Index+1, c)
 }
 
 // result returns the fork's view. No time has passed, so the prices and accounts that a fork leaves out still hold.
@@ -37,28 +37,49 @@ func (f fork) result() *state.View {
 func viewAfter(v *state.View, roster state.Roster, plan state.Plan, now, wall workload.Instant) *state.View {
 	s := newFork(v, now, wall)
 	s.apply(state.Command{Plan: &plan})
-	epoch := workload.Epoch(s.Index)
+	return s.obey(roster, workload.Epoch(s.Index))
+}
+
+// ViewAfterCommands returns the view once the log has taken some commands, before any node has obeyed. The error is
+// the first refusal.
+func ViewAfterCommands(v *state.View, now, wall workload.Instant, commands ...state.Command) (*state.View, error) {
+	s := newFork(v, now, wall)
+	for _, c := range commands {
+		if err := s.apply(c).Err(); err != nil {
+			return nil, err
+		}
+	}
+	return s.result(), nil
+}
+
+// Obeyed returns the view once the nodes have carried out the orders that came after a log index.
+func Obeyed(v *state.View, index uint64, now, wall workload.Instant) *state.View {
+	return newFork(v, now, wall).obey(state.Roster{}, workload.Epoch(index+1))
+}
+
+// obey reports the orders from an epoch on as carried out, and earlier starts of jobs too.
+func (f fork) obey(roster state.Roster, epoch workload.Epoch) *state.View {
 	var ordered []workload.DeviceID
-	roster.Update(s.State)
+	roster.Update(f.State)
 	for _, d := range roster.Devices {
-		if startsJob := d.Assigned.Job != 0 && d.Use != d.Assigned; startsJob || d.Epoch == epoch {
+		if startsJob := d.Assigned.Job != 0 && d.Use != d.Assigned; startsJob || d.Epoch >= epoch {
 			ordered = append(ordered, d.ID)
 		}
 	}
 	report := func(d state.Device, e state.WorkloadEvent) {
-		e.Seq, e.Device, e.Epoch = s.Nodes.Ref(d.Node).LastSeq+1, d.ID, d.Epoch
-		s.apply(state.Command{Events: &state.WorkloadsReported{Node: d.Node, Events: []state.WorkloadEvent{e}}})
+		e.Seq, e.Device, e.Epoch = f.Nodes.Ref(d.Node).LastSeq+1, d.ID, d.Epoch
+		f.apply(state.Command{Events: &state.WorkloadsReported{Node: d.Node, Events: []state.WorkloadEvent{e}}})
 	}
 	for _, id := range ordered {
-		report(s.Devices.At(id), state.WorkloadEvent{Kind: state.EventFreed})
+		report(f.Devices.At(id), state.WorkloadEvent{Kind: state.EventFreed})
 	}
 	for _, id := range ordered {
-		if d := s.Devices.At(id); d.Assigned.Kind != workload.Parked {
-			a, _ := s.Jobs.At(d.Assigned.Job).Current()
+		if d := f.Devices.At(id); d.Assigned.Kind != workload.Parked {
+			a, _ := f.Jobs.At(d.Assigned.Job).Current()
 			report(d, state.WorkloadEvent{Kind: state.EventStarted, Job: d.Assigned.Job, Attempt: a.Number})
 		}
 	}
-	return s.result()
+	return f.result()
 }
 
 // Enact returns the view once a policy is in force, and its logins have passed their trials. A login that has

@@ -18,7 +18,7 @@ type Effect struct {
 	Jobs    []workload.JobID
 }
 
-// When is the time of an effect. The zero value means at once.
+// When is the time of an effect. The zero value means at once. An effect with a date may be delayed beyond it.
 type When struct {
 	// Delayed says that a dwell, the limit on moves or the trial of a login may hold the effect back.
 	Delayed bool
@@ -43,6 +43,7 @@ type comparison struct {
 	toldOfDevice map[workload.DeviceID]Difference
 	toldOfJob    map[workload.JobID]EffectKind
 	effects      []Effect
+	stops        Stops
 }
 
 // workKinds are the kinds of document that reach a miner only through the choice of its work.
@@ -66,7 +67,9 @@ func (p *Preview) CompareOrders(v *state.View, changed *config.Set, ahead Ahead,
 	slices.SortStableFunc(c.effects, func(a, b Effect) int {
 		return cmp.Or(b.Kind.weight()-a.Kind.weight(), b.Devices-a.Devices)
 	})
-	p.Effects = c.effects
+	c.stops.sort()
+	p.Effects, p.Stops = c.effects, c.stops
+	p.Unmeasured = p.lacksMeasurements(v, changed)
 }
 
 // follow plays the leader's rounds at each moment, and then those after the dwell and after the measurements.
@@ -75,6 +78,7 @@ func (c *comparison) follow(dates []workload.Instant) {
 	c.record(When{})
 	c.play(c.now, true)
 	c.record(When{Delayed: true})
+	c.stops.doubtNoRoom(c.with.view)
 	c.endTrials()
 	c.play(c.now, true)
 	c.record(When{Delayed: true})
@@ -84,8 +88,9 @@ func (c *comparison) follow(dates []workload.Instant) {
 			c.advance(step)
 			c.play(step, false)
 		}
-		c.play(at, true)
 		c.record(When{At: at})
+		c.play(at, true)
+		c.record(When{At: at, Delayed: true})
 	}
 }
 

@@ -10,9 +10,33 @@ import (
 
 // record adds the differences between the courses that no earlier moment had.
 func (c *comparison) record(when When) {
-	for _, e := range slices.Concat(c.jobEffects(when.At), c.minerEffects()) {
+	for _, e := range slices.Concat(c.jobEffects(when.At), c.minerEffects(when.At != 0)) {
 		e.When = When{At: when.At, Delayed: when.Delayed || (e.Delayed && when.At == 0)}
 		c.add(e)
+		if e.Kind == JobStop {
+			c.describeStops(e)
+		}
+	}
+}
+
+// describeStops adds the jobs of an effect to the stops. Only a stop at once can say where the job finds room.
+func (c *comparison) describeStops(e Effect) {
+	for _, id := range e.Jobs {
+		stop := newStoppedJob(c.start, id, c.now, c.wall)
+		switch stop.At = e.At; {
+		case e.At != 0 && e.Delayed:
+			stop.Timing = AfterDate
+		case e.At != 0:
+			stop.Timing = AtDate
+		case e.Delayed:
+			stop.Timing = Soon
+		default:
+			stop.findRoom(c.with.view, c.wall)
+		}
+		if c.with.view.Jobs.At(id).Phase.Final() {
+			stop.end()
+		}
+		c.stops.Jobs = append(c.stops.Jobs, stop)
 	}
 }
 
@@ -30,7 +54,7 @@ func (c *comparison) add(e Effect) {
 
 // minerEffects counts the new differences of the miners. Where some of many like devices move anyway, the two
 // courses may choose different ones, and such pairs cancel.
-func (c *comparison) minerEffects() (effects []Effect) {
+func (c *comparison) minerEffects(dated bool) (effects []Effect) {
 	type group struct {
 		model       workload.ModelName
 		forth, back Difference
@@ -45,6 +69,9 @@ func (c *comparison) minerEffects() (effects []Effect) {
 			continue
 		}
 		c.toldOfDevice[id] = forth
+		if forth.Kind == Stop && !dated && !c.minesNow(d) { // It would only have begun without the change, so nothing stops.
+			continue
+		}
 		g := group{d.Model, forth, back, c.awaitsTrial(d)}
 		if counts[g] == 0 {
 			groups = append(groups, g)
@@ -60,6 +87,11 @@ func (c *comparison) minerEffects() (effects []Effect) {
 		effects = append(effects, Effect{Difference: g.forth, When: When{Delayed: g.awaitsTrial}, Devices: counts[g] - traded})
 	}
 	return effects
+}
+
+func (c *comparison) minesNow(d *state.Device) bool {
+	order := orderOf(c.start, d)
+	return order.mines()
 }
 
 // awaitsTrial reports whether a miner keeps its present login until one device has proven the change's new one.

@@ -28,6 +28,12 @@ type Preview struct {
 	Dates   []TargetDate
 	// Effects come from CompareOrders, the largest consequence first.
 	Effects []Effect
+	// Stops describes the jobs that the effects stop.
+	Stops Stops
+	// Unmeasured says that Cost is unknown until some cards have been measured, as after a new tuning.
+	Unmeasured bool
+
+	measuring bool // Some card has a trial under one of the policies.
 }
 
 // PreviewMove counts devices of a model that would do something else without the
@@ -52,7 +58,8 @@ func PlanChange(v *state.View, changed *config.Set, ahead Ahead, now, wall workl
 	}
 	decideBoth()
 	p.countMoves(v)
-	if p.Before.Board.Measuring() || p.After.Board.Measuring() { // A trial takes minutes, and has no known revenue.
+	p.measuring = p.Before.Board.Measuring() || p.After.Board.Measuring()
+	if p.measuring { // A trial takes minutes, and has no known revenue.
 		present.TrialsOver, then.TrialsOver = true, true
 		decideBoth()
 	}

@@ -80,8 +80,8 @@ func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Chang
 	}
 	if c.Inert {
 		now := w.captureBaseState(v).now
-		costs.Day = &Cost{From: now, Until: now + dayMillis, Known: true, Prices: "any prices"}
-		costs.Week = &Cost{From: now, Until: now + replay.WeekMillis, Known: true, Prices: "any prices"}
+		costs.Day = &Cost{From: now, Until: now + dayMillis, Known: true, Prices: "any prices", ExactPrices: true}
+		costs.Week = &Cost{From: now, Until: now + replay.WeekMillis, Known: true, Prices: "any prices", ExactPrices: true}
 		return costs, nil
 	}
 	readable, _, _ := c.ReadableFeeds(v, identity.CallerFrom(ctx))

@@ -26,6 +26,8 @@ type Cost struct {
 	Published bool
 	// Prices is a phrase for people that says whether Amount comes from known or estimated prices.
 	Prices string
+	// ExactPrices is true if no price is estimated.
+	ExactPrices bool
 	// Assumes is a phrase for people that names the jobs and the load of services.
 	Assumes string
 	// Document and Date are set if the period is the first day on which a changed document takes effect.
@@ -57,7 +59,7 @@ func (p baseState) noiseOf(revenue workload.Money) workload.Money {
 func (c *Cost) dropChanceGain() {
 	if c != nil && -c.noise <= c.Amount && c.Amount < 0 {
 		c.Amount = 0
-		c.Assumes += "; the cost is too small to tell from none"
+		c.Assumes = addClause(c.Assumes, "the cost is too small to tell from none")
 	}
 }
 
@@ -66,14 +68,17 @@ type Displaced struct {
 	Job    workload.JobID
 	Millis int64 // It counts the lost device-milliseconds.
 	Pay    workload.Money
+	Queued bool // It does not run now.
 }
 
 // costOf compares a result with a baseline over the simulation's period.
 func (s *simulation) costOf(with, baseline simulationResult) Cost {
 	a, b := replay.Total(baseline.hours), replay.Total(with.hours)
+	energy, coins := knownPrices(s.until, baseline, with)
 	return Cost{From: s.from, Until: s.until, Assumes: s.assumes, Amount: a.Net() - b.Net(), Restart: with.trace.Restart - baseline.trace.Restart, WattHours: b.WattHours - a.WattHours,
 		Displaced: s.displacedJobs(with, baseline, s.period()), Targets: with.trace.TargetOutcomes(s.period()), OfSample: s.sample != nil, noise: s.noiseOf(a.Revenue()),
-		Known: a.Unpriced+b.Unpriced == 0, Published: min(with.publishedUntil, baseline.publishedUntil) >= s.until, Prices: describePrices(s.until, baseline, with)}
+		Known: a.Unpriced+b.Unpriced == 0, Published: min(with.publishedUntil, baseline.publishedUntil) >= s.until, Prices: describePrices(s.until, baseline, with),
+		ExactPrices: energy && coins}
 }
 
 // maxDisplaced limits the jobs that an answer names.
@@ -85,7 +90,8 @@ func (s *simulation) displacedJobs(with, baseline simulationResult, period workl
 	for id := range baseline.trace.Jobs { // The list is sorted below.
 		had, has := baseline.trace.Usage(id, period), with.trace.Usage(id, period)
 		if id < s.v.NextJob && has.Millis < had.Millis {
-			out = append(out, Displaced{Job: id, Millis: had.Millis - has.Millis, Pay: had.Pay - has.Pay})
+			queued := s.v.Jobs.At(id).Phase != workload.Active
+			out = append(out, Displaced{Job: id, Millis: had.Millis - has.Millis, Pay: had.Pay - has.Pay, Queued: queued})
 		}
 	}
 	slices.SortFunc(out, func(a, b Displaced) int { return cmp.Or(cmp.Compare(b.Millis, a.Millis), cmp.Compare(a.Job, b.Job)) })

@@ -50,26 +50,32 @@ func (w *Service) readFeedsAt(ahead preview.Ahead, set *config.Set, at []workloa
 
 // Preview compares the planner's decisions with and without a policy change. The notes name unreadable feeds.
 func (w *Service) Preview(ctx context.Context, v *state.View, c change.Change) (plan preview.Preview, notes []string, err error) {
-	if plan, notes, err = w.decideChange(ctx, v, c); err != nil {
+	if plan, notes, err = w.awaitDecision(ctx, v, c); err != nil {
 		return plan, nil, err
 	}
 	readable, _, _ := c.ReadableFeeds(v, identity.CallerFrom(ctx))
 	return plan, notes, w.ReplayPeriodDates(untracked(ctx), v, c.After, readable, plan.Dates)
 }
 
-func (w *Service) decideChange(ctx context.Context, v *state.View, c change.Change) (plan preview.Preview, notes []string, err error) {
+func (w *Service) awaitDecision(ctx context.Context, v *state.View, c change.Change) (plan preview.Preview, notes []string, err error) {
 	release, err := w.Acquire(ctx)
 	if err != nil {
 		return plan, nil, err
 	}
 	defer release()
+	plan, notes = w.decideChange(v, identity.CallerFrom(ctx), c)
+	return plan, notes, nil
+}
+
+// decideChange plays the planner with and without a change. The caller must have called Acquire.
+func (w *Service) decideChange(v *state.View, caller identity.Caller, c change.Change) (plan preview.Preview, notes []string) {
 	at := w.captureBaseState(v)
-	ahead, notes := w.readAhead(v, identity.CallerFrom(ctx), c, at.now)
+	ahead, notes := w.readAhead(v, caller, c, at.now)
 	plan = preview.PlanChange(v, c.After, ahead, at.now, at.wall)
 	if !c.Inert {
 		plan.CompareOrders(v, c.After, ahead, w.source.Round().Round)
 	}
-	return plan, notes, nil
+	return plan, notes
 }
 
 // TargetDates returns a target's cost on each day on which its share changes. The caller must have called Acquire.

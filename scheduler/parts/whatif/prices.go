@@ -144,17 +144,23 @@ func (s *simulation) bookedEnergyPrice(feed string, at workload.Instant) (micro 
 	return 0, false
 }
 
-// describePrices returns a phrase for people that says whether the simulations used known or estimated prices.
-func describePrices(until workload.Instant, runs ...simulationResult) string {
-	energy, coins := true, true
+// knownPrices reports whether the simulations had all prices of energy, and those of all coins that they mined.
+func knownPrices(until workload.Instant, runs ...simulationResult) (energy, coins bool) {
+	energy, coins = true, true
 	for _, p := range runs {
-		energy, coins = energy && p.publishedUntil >= until, coins && p.coinPricesKnown
+		energy, coins = energy && p.publishedUntil >= until, coins && (p.coinPricesKnown || p.miningMillis() == 0)
 	}
+	return energy, coins
+}
+
+// describePrices returns a phrase for people that names the prices that the simulations had to estimate.
+func describePrices(until workload.Instant, runs ...simulationResult) string {
+	energy, coins := knownPrices(until, runs...)
 	switch {
 	case energy && coins:
 		return "known prices"
 	case energy:
-		return "known energy prices and today's coin prices"
+		return "today's coin prices"
 	case coins:
 		return "estimated energy prices"
 	}

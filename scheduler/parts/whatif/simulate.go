@@ -136,7 +136,7 @@ func (s *simulation) run(ctx context.Context, policy, readable *config.Set, coin
 		for _, ref := range d.Coin.Earns() {
 			if ref != nil && scene.Prices.Others[ref.Feed] == nil {
 				list, known := s.coinPrices(readable, ref.Feed, coinFactor)
-				scene.Prices.Others[ref.Feed], p.coinPricesKnown = list, p.coinPricesKnown && known
+				scene.Prices.Others[ref.Feed], p.coinPricesKnown = list, p.coinPricesKnown && (known || len(list) == 0)
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func (p baseState) sampled(policies ...*config.Set) baseState {
 func (p baseState) on(s *sample.Sample) baseState {
 	if s != nil {
 		p.sample, p.week = s, s.Week(p.week, p.v)
-		p.assumes += "; " + p.describeSample()
+		p.assumes = addClause(p.assumes, p.describeSample())
 	}
 	return p
 }

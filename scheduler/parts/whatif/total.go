@@ -154,7 +154,7 @@ func (q changeQuery) shortened(t effectPeriod, days int64) (_ changeQuery, from 
 	q.week, q.v = q.week.Shortened(q.v, q.excerpts.Millis(), int64(last.From-period.From))
 	q.excerpts = append(q.excerpts, replay.Excerpt{Played: last, Whole: last})
 	q.baseState = q.sampled(q.v.Policy, q.after)
-	q.assumes += "; some days stand for each month (--days plays all)"
+	q.assumes = addClause(q.assumes, "some days stand for each month (--days plays all)")
 	return q, period.From
 }
 

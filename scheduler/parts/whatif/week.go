@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -15,7 +16,7 @@ func (p baseState) withWeek() baseState {
 	p.service.source.Book(func(b *ledger.Book) { since = firstHour(b, p.now) })
 	p.week = replay.RecordedWeek(p.v, since, p.now)
 	p.fleetDailyJobs = dailyJobs(p.week)
-	p.assumes = describeWeek(p.week)
+	p.assumes = describeWeek(p.v, p.week)
 	return p
 }
 
@@ -26,7 +27,7 @@ func (s *simulation) repeatWeek() {
 	}
 	s.scene = s.week.Repeat(s.scene, s.excerpts)
 	if s.isEstimated() && s.shareRounds(replay.BatchSpanFor(s.scene.Jobs)) {
-		s.assumes += "; close arrivals and ends share a round"
+		s.assumes = addClause(s.assumes, "close arrivals and ends share a round")
 	}
 }
 
@@ -47,15 +48,27 @@ func (s *simulation) limitRounds() {
 	rounds := min(int(s.until.Sub(s.from)/s.scene.Step), 2*len(s.scene.Jobs)) // A job arrives and ends.
 	if rounds*s.devices() > maxDeviceRounds && !s.isLarge() && s.sample == nil && s.scene.BatchSpan == 0 {
 		s.scene.Step = time.Hour
-		s.assumes += "; to save time, jobs start only at full hours"
+		s.assumes = addClause(s.assumes, "to save time, jobs start only at full hours")
 	}
 }
 
-// describeWeek says which demand a simulation assumes, and whether its record is too short.
-func describeWeek(w replay.Week) string {
+// addClause joins two assumptions, of which the first may be empty.
+func addClause(text, clause string) string {
+	if text == "" {
+		return clause
+	}
+	return text + "; " + clause
+}
+
+// describeWeek says which demand a simulation assumes, and whether its record is too short. A cluster without jobs has
+// nothing to assume.
+func describeWeek(v *state.View, w replay.Week) string {
 	hours := w.Millis() / workload.HourMillis
-	if hours == 0 {
-		return "only the present jobs and replicas, as the record is too short: less than a day"
+	switch {
+	case v.Jobs.Len() == 0 && len(v.Services) == 0:
+		return ""
+	case hours == 0:
+		return "no new jobs, as the record is too short to repeat: less than a day"
 	}
 	length := fmt.Sprintf("%d days", hours/24)
 	if hours <= 24 {
