@@ -515,6 +515,9 @@ func (f *fakeServer) ExplainTarget(context.Context, *sluicev1.ExplainTargetReque
 }
 
 func (f *fakeServer) PlanPolicy(_ context.Context, req *sluicev1.PlanPolicyRequest) (*sluicev1.PolicyPlan, error) {
+	if strings.Contains(req.GetDocument(), "no plan") {
+		return nil, status.Error(codes.Internal, "the planner has failed")
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	changes, err := f.diff(req.GetDocument(), req.GetDelete())

@@ -209,7 +209,7 @@ func TestGuideToMaintenance(t *testing.T) {
 			}
 		}
 	}
-	prints(runPage(t, "fleet/maintenance.md", s.h.dir, env), `job \d+ has to leave: `, `n03 waiting: `, `n03 is at work`, `no incidents`, `work +drained: nothing runs there`, `drain +new riser`, `resumed n01`)
+	prints(runPage(t, "fleet/maintenance.md", s.h.dir, env), `Job \d+ \(.*\) stops at once\. `, `n03 waiting: `, `n03 is at work`, `no incidents`, `work +drained: nothing runs there`, `drain +new riser`, `resumed n01`)
 	for _, id := range jobs {
 		s.running(id, time.Minute)
 		attempts := s.attempts(t, id)

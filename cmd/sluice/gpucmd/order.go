@@ -2,7 +2,6 @@ package gpucmd
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -48,9 +47,6 @@ func gpuOverrideCommand(a *command.App, verb, rule, summary string) *cobra.Comma
 			if err := g.checkOrder(ctx, fleet, inAdvance); err != nil {
 				return err
 			}
-			if stopsJobs && WarnOfStoppedJobs(ctx, a, c, fleet, g.includes) {
-				fmt.Fprintln(a.Err, "note: sluice node drain lets jobs run to their end instead")
-			}
 			listed, err := g.fleetToList(ctx, fleet)
 			if err != nil {
 				return err
@@ -62,7 +58,8 @@ func gpuOverrideCommand(a *command.App, verb, rule, summary string) *cobra.Comma
 		}),
 	}
 	if stopsJobs {
-		cmd.Long += "\n\nRunning jobs save a checkpoint and leave these devices."
+		cmd.Long += "\n\nRunning jobs are asked to save, and leave these devices. The command names them\n" +
+			"first, with their unsaved work. \"sluice node drain\" lets them run to their end."
 	}
 	o.Add(cmd, "resume")
 	o.AddFlags(cmd)

@@ -25,23 +25,26 @@ func cancelCommand(a *command.App) *cobra.Command {
 			return command.Arguments("JOB")(cmd, args[:min(len(args), 1)])
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			if ids, err := expandSweeps(cmd.Context(), c, args, true); err == nil { // The cancellation reports an error.
+				a.ShowStops(cmd.Context(), &sluicev1.PreviewStopsRequest{CancelJobs: ids})
+			}
 			if len(args) > 1 && !yes {
 				if err := a.Confirm(cmd.Context(), fmt.Sprintf("Cancel %d jobs?", len(args))); err != nil {
 					return err
 				}
 			}
-			return cancelJobs(cmd.Context(), a, args)
+			return cancelJobs(cmd.Context(), a, c, args)
 		},
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	return cmd
 }
 
-func cancelJobs(ctx context.Context, a *command.App, ids []string) error {
-	c, err := a.Connect()
-	if err != nil {
-		return err
-	}
+func cancelJobs(ctx context.Context, a *command.App, c *client.Client, ids []string) error {
 	for _, id := range ids {
 		sweep, err := selectSweep(ctx, c, id, ids...)
 		if err != nil {

@@ -3,12 +3,10 @@ package jobcmd
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
-	"github.com/sluice-project/sluice/workload"
 )
 
 // changeEach changes several jobs, and goes on after one is refused. The exit code is that of the first refusal. Any
@@ -21,7 +19,7 @@ func changeEach(a *command.App, ids []string, change func(id string) error) erro
 		if err == nil {
 			continue
 		}
-		if len(ids) == 1 || !slices.Contains(refusals, workload.KindOf(err)) {
+		if len(ids) == 1 || !command.IsRefusal(err) {
 			return err
 		}
 		a.PrintError(err)
@@ -32,6 +30,3 @@ func changeEach(a *command.App, ids []string, change func(id string) error) erro
 	}
 	return &cli.Exit{Code: code, Err: fmt.Errorf("%d of %d jobs did not change: %s", len(refused), len(ids), strings.Join(refused, ", "))}
 }
-
-// refusals are the errors that concern only one job.
-var refusals = []workload.Kind{workload.NotFound, workload.Conflict, workload.Denied, workload.Invalid}

@@ -56,6 +56,10 @@ func queueCommand(a *command.App, verb, short string, change func(context.Contex
 			if err != nil {
 				return err
 			}
+			if verb == "requeue" {
+				hold, _ := cmd.Flags().GetBool("hold") // The verb has this flag.
+				a.ShowStops(cmd.Context(), &sluicev1.PreviewStopsRequest{RequeueJobs: ids, Hold: hold})
+			}
 			return changeEach(a, ids, func(id string) error {
 				j, err := change(cmd.Context(), c, id)
 				if err != nil {

@@ -53,6 +53,7 @@ func updateCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			trials, typedMs := 0, req.GetTimeMs()
+			previews, shortens := 0, o.time != "" && !strings.HasPrefix(o.time, "+")
 			printsTrial := req.BidMicroPerHour != nil || req.Gpus != nil
 			return changeEach(a, ids, func(id string) error {
 				req.Id, req.SkipTrial = id, trials >= cli.MaxTrials
@@ -60,6 +61,10 @@ func updateCommand(a *command.App) *cobra.Command {
 					if req.TimeMs, err = extendedLimit(cmd.Context(), c, id, typedMs); err != nil {
 						return err
 					}
+				}
+				if shortens || previews < cli.MaxTrials && (o.bid != "" || o.priority != "") {
+					a.ShowStops(cmd.Context(), &sluicev1.PreviewStopsRequest{UpdateJob: req})
+					previews++
 				}
 				j, err := c.UpdateJob(cmd.Context(), req)
 				if err != nil {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
-	"github.com/sluice-project/sluice/cmd/sluice/gpucmd"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/proto/client"
@@ -31,8 +30,9 @@ func nodeDrainCommand(a *command.App) *cobra.Command {
 		Use:   "drain [NODE...]",
 		Short: "Empty nodes for maintenance; they can update, reboot and test themselves",
 		Long: "Empty nodes for maintenance. They take no new job, and their jobs run to their\n" +
-			"end. With --within, jobs save and move in time, without losing an attempt. Miners\n" +
-			"stop with the last job. A NODE may be a list such as n[01-10].\n\n" +
+			"end. With --within, jobs are asked to save and are stopped in time, without losing\n" +
+			"an attempt. The command names them first, with their unsaved work. Miners stop\n" +
+			"with the last job. A NODE may be a list such as n[01-10].\n\n" +
 			"With --update or --reboot, the empty node runs its agent's commands, tests its\n" +
 			"GPUs and returns to work. If that fails, the node stays drained, and the nodes\n" +
 			"that wait for their turn keep working. Without these flags, a node stays drained\n" +
@@ -48,7 +48,7 @@ func nodeDrainCommand(a *command.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	command.DurationVar(f, &within, "within", 0, "deadline for emptying a node, in real time; jobs save a checkpoint and move before it; 0s = at once")
+	command.DurationVar(f, &within, "within", 0, "deadline for emptying a node, in real time; jobs are asked to save, and stop before it; 0s = at once")
 	f.BoolVar(&req.Update, "update", false, "run the agent's --update-command on the empty node")
 	f.BoolVar(&req.Reboot, "reboot", false, "run the agent's --reboot-command on the empty node, after the update")
 	f.BoolVar(&req.Stay, "stay", false, "keep the node drained after its update, reboot and GPU test")
@@ -81,9 +81,7 @@ func drainNodes(ctx context.Context, a *command.App, req *sluicev1.DrainNodesReq
 	if err != nil {
 		return err
 	}
-	if req.WithinMs != nil {
-		gpucmd.WarnOfStoppedJobs(ctx, a, c, place.NewFleet(c), func(g *sluicev1.Gpu) bool { return slices.Contains(req.Nodes, g.GetNode()) })
-	}
+	a.ShowStops(ctx, &sluicev1.PreviewStopsRequest{Drain: req})
 	warnOfResults(ctx, a, c, req.Nodes, "a drain leaves them there")
 	if !confirmed && a.OutTTY && a.ErrTTY && (req.WithinMs != nil || req.Update || req.Reboot) {
 		if err := a.Confirm(ctx, "Drain "+slurm.Compress(req.Nodes)+"?"); err != nil {

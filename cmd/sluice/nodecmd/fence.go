@@ -48,6 +48,9 @@ func fenceNode(ctx context.Context, a *command.App, node string, confirmed bool)
 		if len(preview.GetRanks()) == 0 {
 			fmt.Fprintln(a.Err, "  nothing")
 		}
+	}
+	a.ShowStops(ctx, &sluicev1.PreviewStopsRequest{FenceNode: node})
+	if !confirmed {
 		if err := a.Confirm(ctx, fmt.Sprintf("Is %s powered off?", cli.Clean(node))); err != nil {
 			return err
 		}

@@ -30,6 +30,7 @@ func nodeRemoveCommand(a *command.App) *cobra.Command {
 			question := fmt.Sprintf("Remove node %s?", args[0])
 			if revoke {
 				question = fmt.Sprintf("Shut node %s out?", args[0])
+				a.ShowStops(cmd.Context(), &sluicev1.PreviewStopsRequest{RevokeNode: args[0]})
 			}
 			if c, err := a.Connect(); err == nil { // ConfirmAndConnect reports a failure.
 				warnOfResults(cmd.Context(), a, c, args, "they go with the node")

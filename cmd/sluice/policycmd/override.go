@@ -97,7 +97,7 @@ func EditOverrides(ctx context.Context, a *command.App, commandName string, edit
 		docs = append(docs, string(config.Render(d)))
 		o.CheckIndex = cmp.Or(o.CheckIndex, edit.Revision) // A copy would undo another person's change.
 	}
-	e := Edit{File: commandName, Document: strings.Join(docs, "---\n")}
+	e := Edit{File: commandName, Document: strings.Join(docs, "---\n"), urgent: len(edit.Give) > 0}
 	for _, name := range edit.Delete {
 		e.delete = append(e.delete, "Override/"+name)
 	}

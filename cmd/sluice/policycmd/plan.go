@@ -259,10 +259,11 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, showApplyHint bool
 		lines = wire.PreviewLines(p)
 	}
 	for _, line := range lines {
-		l.Add(line.GetLabel(), "%s", output.WithCode(line.GetText(), line.GetCode()))
+		l.AddDetailUnless(!line.GetMinor(), line.GetLabel(), "%s", output.WithCode(line.GetText(), line.GetCode()))
 	}
 	if showApplyHint {
 		addApplyHint(a, l, e, p.GetCheckIndex())
 	}
 	l.Print()
+	a.OfferDetails()
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -140,6 +141,8 @@ type Edit struct {
 	File     string // File is the file name under which the server reports errors in Document.
 	Document string
 	delete   []string
+	// urgent says that the edit is an order, which must not wait for a slow preview and names its stops in a script too.
+	urgent bool
 
 	from   FileFlags
 	merged *mergedFile // This is set if the document was merged from several files.
@@ -266,6 +269,24 @@ func requestPlan(ctx context.Context, a *command.App, c *client.Client, e Edit) 
 	return p, e.Relocate(err)
 }
 
+// orderPlanTimeout is how long an order waits for its plan.
+const orderPlanTimeout = 10 * time.Second
+
+// awaitPlan is requestPlan before an apply. It returns no plan and no error if an order has to go on without one.
+func awaitPlan(ctx context.Context, a *command.App, c *client.Client, e Edit) (*sluicev1.PolicyPlan, error) {
+	if !e.urgent {
+		return requestPlan(ctx, a, c, e)
+	}
+	limited, cancel := context.WithTimeout(ctx, orderPlanTimeout)
+	defer cancel()
+	p, err := requestPlan(limited, a, c, e)
+	if err == nil || ctx.Err() != nil || command.IsRefusal(err) {
+		return p, err
+	}
+	a.Warn("warning: the server has not priced this order, so its cost is not known")
+	return nil, nil
+}
+
 // ShowAbsent lists the current policy documents that the user's files lack. It prints only if the files
 // seem meant as the whole policy: with --prune, for a folder, or for a file with a Rig document, where
 // a pool whose line was deleted would otherwise stay active unnoticed.
@@ -359,11 +380,14 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, confirmP
 	if err != nil {
 		return err
 	}
+	var p *sluicev1.PolicyPlan
 	if a.OutTTY && a.ErrTTY {
-		p, err := requestPlan(ctx, a, c, e)
-		if err != nil {
+		if p, err = awaitPlan(ctx, a, c, e); err != nil {
 			return err
 		}
+	}
+	switch {
+	case p != nil:
 		out := a.Out
 		a.Out = a.Err // The plan goes to standard error, so that standard output has only the result.
 		showPlan(a, e, p, false)
@@ -383,7 +407,15 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, confirmP
 		if o.CheckIndex == 0 {
 			o.CheckIndex = p.GetCheckIndex()
 		}
-	} else if e.from.prune { // An older server would apply the files and prune nothing.
+	case e.urgent:
+		edit := &sluicev1.PlanPolicyRequest{Document: e.Document, File: e.File, Delete: e.delete}
+		a.ShowStops(ctx, &sluicev1.PreviewStopsRequest{Policy: edit})
+		if a.OutTTY && !o.Yes {
+			if err := a.Confirm(ctx, confirmPrompt); err != nil {
+				return err
+			}
+		}
+	case e.from.prune: // An older server would apply the files and prune nothing.
 		if _, err := requestPlan(ctx, a, c, e); err != nil {
 			return err
 		}
@@ -394,7 +426,7 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, confirmP
 	if err != nil {
 		return e.Relocate(err)
 	}
-	if !a.OutTTY || !a.ErrTTY { // On a terminal, the plan had them.
+	if p == nil { // On a terminal, the plan had them.
 		for _, w := range resp.GetWarnings() {
 			a.Warn("warning: %s", cli.Clean(w))
 		}

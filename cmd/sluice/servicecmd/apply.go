@@ -58,7 +58,9 @@ func applyServiceFile(ctx context.Context, a *command.App, file string, dryRun b
 	if err != nil {
 		return err
 	}
-	resp, err := c.ApplyService(ctx, &sluicev1.ApplyServiceRequest{Document: string(data), File: file, DryRun: dryRun})
+	req := &sluicev1.ApplyServiceRequest{Document: string(data), File: file, DryRun: dryRun}
+	a.ShowStops(ctx, &sluicev1.PreviewStopsRequest{ApplyService: req})
+	resp, err := c.ApplyService(ctx, req)
 	if err != nil {
 		return err
 	}

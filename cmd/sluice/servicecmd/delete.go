@@ -19,12 +19,14 @@ func deleteCommand(a *command.App) *cobra.Command {
 		Short:   "Delete a service; its replicas drain and end",
 		Args:    command.Arguments("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			tenant, name := splitName(args[0])
+			req := &sluicev1.DeleteServiceRequest{Tenant: tenant, Name: name}
+			a.ShowStops(cmd.Context(), &sluicev1.PreviewStopsRequest{DeleteService: req})
 			c, err := a.ConfirmAndConnect(cmd.Context(), yes, fmt.Sprintf("Delete service %s and stop its replicas?", args[0]))
 			if err != nil {
 				return err
 			}
-			tenant, name := splitName(args[0])
-			s, err := c.DeleteService(cmd.Context(), &sluicev1.DeleteServiceRequest{Tenant: tenant, Name: name})
+			s, err := c.DeleteService(cmd.Context(), req)
 			if err != nil {
 				return err
 			}

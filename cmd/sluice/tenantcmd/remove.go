@@ -47,6 +47,7 @@ func removeCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			a.ShowStops(cmd.Context(), &sluicev1.PreviewStopsRequest{RemoveTenant: req.GetName()})
 			if asks {
 				if err := confirm(cmd.Context(), a, c, req.GetName()); err != nil {
 					return err

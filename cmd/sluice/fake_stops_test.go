@@ -1,0 +1,27 @@
+package main
+
+import (
+	"context"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+)
+
+// PreviewStops names job 18 for an action on its rack, on its node or on itself. An order's reason chooses a fault.
+func (f *fakeServer) PreviewStops(ctx context.Context, req *sluicev1.PreviewStopsRequest) (*sluicev1.StopPreview, error) {
+	switch text := req.String(); {
+	case strings.Contains(text, "old server"):
+		return nil, status.Error(codes.Unimplemented, "unknown method PreviewStops")
+	case strings.Contains(text, "broken preview"):
+		return nil, status.Error(codes.Internal, "the planner has failed")
+	case strings.Contains(text, "slow preview"):
+		<-ctx.Done()
+		return nil, ctx.Err()
+	case strings.Contains(text, "r3") || strings.Contains(text, "and job 18") || strings.Contains(text, `_jobs:"18"`):
+		return &sluicev1.StopPreview{Total: 1, Jobs: []*sluicev1.StoppedJob{{Id: "18", Text: "Job 18 stops at once."}}}, nil
+	}
+	return &sluicev1.StopPreview{}, nil
+}
