@@ -87,7 +87,7 @@ func (u *pageUser) rightWords(t *testing.T) {
 
 	u.visit("/policies?doc=new")
 	u.retype("kind: Override\nname: all\nuse: park\nscope: {site: demo}\nreason: to see the preview\n")
-	u.reads("[aria-label=Preview]", "preempts job 1", "job 1 (", "job 2 (")
+	u.reads("[aria-label=Preview]", "stops Job 1 (", "lost time and pay: job 1 (", "job 2 (")
 
 	u.visit("/power")
 	u.hit("Curtail…")

@@ -89,7 +89,7 @@ async function get<T>(template: T, path: string, query?: Query, signal?: AbortSi
 }
 
 /** post sends a document as the whole body, a JSON string; everything else rides in the query. What has no document is one object. */
-async function post<T>(template: T, path: string, document: string | object | undefined, query?: Query, track?: ReturnType<typeof tracked>): Promise<T> {
+async function post<T>(template: T, path: string, document: string | object | undefined, query?: Query, track?: Partial<ReturnType<typeof tracked>>): Promise<T> {
   const init: RequestInit = { ...track, method: 'POST' };
   if (document !== undefined) {
     init.body = JSON.stringify(document);
@@ -101,6 +101,9 @@ async function post<T>(template: T, path: string, document: string | object | un
 
 /** newRequestId names an action, so that the server takes it only once. */
 export const newRequestId = () => Array.from(crypto.getRandomValues(new Uint8Array(8)), (b) => b.toString(16).padStart(2, '0')).join('');
+
+/** StopAction names one action that may stop jobs, with the fields that matter to it. */
+export type StopAction = { [K in keyof v1.PreviewStopsRequest]?: Partial<v1.PreviewStopsRequest[K]> };
 
 export const api = {
   status: (s?: AbortSignal) => get(v1.Status, 'status', {}, s),
@@ -165,6 +168,7 @@ export const api = {
   hold: (id: string) => post(v1.Job, `jobs/${encodeURIComponent(id)}/hold`, undefined),
   release: (id: string) => post(v1.Job, `jobs/${encodeURIComponent(id)}/release`, undefined),
   requeue: (id: string, hold: boolean) => post(v1.Job, `jobs/${encodeURIComponent(id)}/requeue`, undefined, { hold }),
+  previewStops: (action: StopAction, signal: AbortSignal) => post(v1.StopPreview, 'stops/preview', action, {}, { signal }),
   updateJob: (id: string, change: Partial<v1.UpdateJobRequest>) => post(v1.Job, `jobs/${encodeURIComponent(id)}/update`, change),
   diskUsage: (tenant: string, s?: AbortSignal) => get(v1.GetDiskUsageResponse, 'disk-usage', { tenant }, s),
   listFiles: (id: string, q: Partial<v1.ListJobFilesRequest>, s?: AbortSignal) => get(v1.FileList, `jobs/${encodeURIComponent(id)}/files/list`, q, s),
@@ -175,10 +179,10 @@ export const api = {
       throw new ApiError(0, '', 'unavailable', 'the download broke off', 'try again; sluice job cp copies more than a browser can hold');
     });
   },
-  drain: (node: string, terms: { reason: string; reboot: boolean; within_ms?: number }) =>
-    post({}, 'nodes/drain', { nodes: [node], ...terms }),
+  drain: (order: Partial<v1.DrainNodesRequest>) => post({}, 'nodes/drain', order),
   resume: (node: string, reason: string) => post({}, 'nodes/resume', { nodes: [node], reason }),
   fence: (node: string) => post({}, `nodes/${encodeURIComponent(node)}/fence`, {}),
+  removeNode: (node: string) => post({}, `nodes/${encodeURIComponent(node)}/remove`, {}),
   adoptDevices: (devices: string[], dry_run = false) => post({ devices: [''], notes: [''] }, 'gpus/adopt', { devices, dry_run }),
   releaseDevice: (device: string, because: string) => post({}, 'gpus/release', { device, because }),
   applyService: (document: string, dry_run = false) =>

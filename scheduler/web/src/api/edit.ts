@@ -41,6 +41,12 @@ export interface Previewed { plan: PolicyPlan | undefined; error: unknown; at: n
 interface Vouch { given: boolean; set: (given: boolean) => void }
 
 const pause = 300; // after the last key
+/** An urgent edit may be applied once its preview has taken so many milliseconds. */
+const patience = 3000;
+
+const isRefusal = (error: unknown) => error instanceof ApiError && error.status >= 400 && error.status < 500;
+
+interface Options { say?: string; opened?: string | string[]; urgent?: boolean }
 
 /** endedOverrides lists the Overrides of a plan that are over. They stay in the policy, but a new one may take their name. */
 async function endedOverrides(plan: PolicyPlan): Promise<string[]> {
@@ -54,12 +60,15 @@ async function endedOverrides(plan: PolicyPlan): Promise<string[]> {
  *
  * An edit overwrites only the documents `opened`, unless the person allows more. The server's plan names the documents
  * that it changes, and the server refuses the edit if the policy has changed since that plan.
+ *
+ * An `urgent` edit does not depend on a preview that is slow or fails. It is then `unpriced`, and is applied without a check.
  */
-export function useEdit(key: string | undefined, write: () => Edit, after: (done: Done) => void, { say, opened = '' }: { say?: string; opened?: string | string[] } = {}) {
+export function useEdit(key: string | undefined, write: () => Edit, after: (done: Done) => void, { say, opened = '', urgent }: Options = {}) {
   const [shown, show] = useState<{ of: string; plan?: PolicyPlan; ended?: string[]; error?: unknown; at: number }>();
   const [round, again] = useState(0);
   const [allowed, allow] = useState('');
   const [vouchedFor, vouchFor] = useState('');
+  const [late, setLate] = useState<{ of: string; edit: Edit }>();
   const newest = useRef(write);
   useEffect(() => { newest.current = write; });
   const of = key === undefined ? undefined : `${round} ${key}`;
@@ -75,20 +84,23 @@ export function useEdit(key: string | undefined, write: () => Edit, after: (done
     };
     let stop = () => {};
     const timer = setTimeout(() => { stop = persist(ask, (answer, error) => show({ of, ...answer, error, at: Date.now() })); }, pause);
-    return () => { clearTimeout(timer); stop(); request.abort(); };
-  }, [of]);
+    const overdue = urgent ? setTimeout(() => setLate({ of, edit: newest.current() }), patience) : undefined;
+    return () => { clearTimeout(timer); clearTimeout(overdue); stop(); request.abort(); };
+  }, [of, urgent]);
   const plan = shown?.of === of ? shown?.plan : undefined;
   const overwritten = replaced(shown?.plan?.changes ?? [], [...[opened].flat(), ...shown?.ended ?? []]);
   const question = `${round} ${overwritten.map(keyOf).join()}`;
   const replaces = question === allowed ? [] : overwritten;
   const warnings = shown?.plan?.warnings.join('\n') ?? '';
   const vouch: Vouch = { given: warnings === '' || warnings === vouchedFor, set: (given) => vouchFor(given ? warnings : '') };
-  const ready = plan !== undefined && replaces.length === 0 && vouch.given;
-  const act = useAct(({ plan, comment }: { plan: PolicyPlan; comment: string }) =>
-    undoable(() => api.applyPolicy(write(), plan.check_index, comment), (r) => `${say ?? changed(r.changes)} ${plan.summary}`.trim()), after);
+  const answered = shown !== undefined && shown.of === of && (plan !== undefined || isRefusal(shown.error));
+  const unpriced = late?.of === of && !answered ? late?.edit : undefined;
+  const ready = (plan !== undefined || unpriced !== undefined) && replaces.length === 0 && vouch.given;
+  const act = useAct(({ plan, comment }: { plan?: PolicyPlan; comment: string }) =>
+    undoable(() => api.applyPolicy(write(), plan?.check_index ?? 0, comment), (r) => `${say ?? changed(r.changes)} ${plan?.summary ?? ''}`.trim()), after);
   const preview: Previewed = { plan: shown?.plan, error: shown?.error, at: shown?.at ?? 0, stale: shown !== undefined && shown.of !== of, vouch };
   return {
-    preview, plan, ready, replaces, allow: () => allow(question), error: act.error, pending: act.pending, reset: act.reset,
+    preview, plan, unpriced, ready, replaces, allow: () => allow(question), error: act.error, pending: act.pending, reset: act.reset,
     // After a conflict the policy is another one: its preview comes by itself.
     apply: (comment: string) => { if (ready && !act.pending) act.run({ plan, comment }, (e) => { if (e instanceof ApiError && e.status === 409) again((n) => n + 1); }); },
   };

@@ -10,6 +10,7 @@ const deeds = {
   TendDevices: 'Acting on devices',
   ApplyService: 'Creating services',
   DrainNodes: 'Draining and resuming nodes',
+  RemoveNode: 'Removing nodes',
   TakeIncident: 'Taking incidents',
   IssueToken: 'Adding nodes',
   CloseMonth: 'Closing months',

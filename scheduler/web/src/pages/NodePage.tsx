@@ -3,7 +3,7 @@ import { useCaller, useIncidents, useJobs, useNodeDevices, useNodes, useStatus }
 import type { Gpu, Node, NodeMaintenance, Status } from '../api/types';
 import { placeText, scopeOf, usesText } from '../fmt/node';
 import { bytes, cents, count, fixed, power } from '../fmt/number';
-import { barredAt } from '../fmt/rights';
+import { barred, barredAt } from '../fmt/rights';
 import { span } from '../fmt/time';
 import { useOf, useText } from '../fmt/use';
 import { zoneOf } from '../fmt/zone';
@@ -40,6 +40,7 @@ export function NodePage() {
         <span className="grow" />
         {closed && refused ? null : <ActionButton action={empty ? 'reboot-node' : 'drain-node'} target={id} barred={refused} />}
         {closed ? <ActionButton action="resume-node" target={id} barred={refused} /> : null}
+        {node.state === 'ready' ? null : <ActionButton action="remove-node" target={id} barred={barred(caller, 'RemoveNode')} />}
       </div>
       <Facts node={node} />
       <div className="stackv">

@@ -92,7 +92,7 @@ function Tend({ name, chosen, onDone }: Props & { name: Tending }) {
   const why = reason.trim();
   return (
     <Ask title={`${action.does} ${named(chosen)}`} verb={`${action.does} ${named(able)}`} final={restart} after={onDone} act={() => tend(able.map((g) => g.id), name, why)}
-      barred={!able.length ? 'Only miners on the network can do this.' : restart && !why ? 'Fill in “Why” first.' : ''}>
+      barred={!able.length ? 'Only miners on the network can do this.' : restart && !why ? 'Fill in “Reason” first.' : ''}>
       <Of chosen={chosen} />
       {able.length && able.length < chosen.length ? <p>The action reaches <b>{devices(able.length)}</b>. The others are not miners on the network.</p> : null}
       {restart ? <p>A miner is away for some minutes, and keeps its settings. Mining now: <b>{devices(able.filter((g) => g.use.startsWith('mining')).length)}</b>.</p> : null}

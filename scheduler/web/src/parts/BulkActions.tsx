@@ -12,12 +12,15 @@ import { Fail } from './bits';
 import { Loading } from './known';
 import { Act, Ask } from './Layer';
 
-/** `batch` is the number of jobs in one request. */
-interface Action { name: string; verb: string; done: string; effect: string; batch: number; send: (ids: string[]) => Promise<unknown> }
+/** `batch` is the number of jobs in one request. `stops` is the action's field in a preview, if it stops running jobs. */
+interface Action {
+  name: string; verb: string; done: string; effect: string; batch: number; send: (ids: string[]) => Promise<unknown>;
+  stops?: 'cancel_jobs' | 'requeue_jobs';
+}
 
 const cancel: Action = {
   name: 'cancel-job', verb: 'Cancel', done: 'cancelled', batch: 200, send: ([id, ...others]) => api.cancel(id, others),
-  effect: 'Sluice tells running jobs to save, then stops them. The others leave the queue.',
+  effect: 'Running jobs stop, and the others leave the queue.', stops: 'cancel_jobs',
 };
 const actions: Action[] = [
   {
@@ -30,7 +33,7 @@ const actions: Action[] = [
   },
   {
     name: 'requeue-job', verb: 'Requeue', done: 'requeued', batch: 1, send: ([id]) => api.requeue(id, false),
-    effect: 'Running jobs save and stop, and ended jobs run again. Each continues from its newest checkpoint if it has one.',
+    effect: 'Running jobs stop, and ended jobs run again. Each continues from its newest checkpoint if it has one.', stops: 'requeue_jobs',
   },
   cancel,
 ];
@@ -80,8 +83,9 @@ function Confirm({ action, chosen, filter, after }: { action: Action; after: () 
   };
   const title = `${action.verb} ${targets ? jobsText(ids.length) : 'jobs'}`;
   const waits = !targets ? 'The jobs are not counted yet.' : ids.length ? '' : `No chosen job can be ${action.done}.`;
+  const stops = action.stops && targets?.phases.active && !sent ? { [action.stops]: ids } : undefined;
   return (
-    <Ask title={title} verb={title} final={action === cancel} barred={waits} act={act} after={after}>
+    <Ask title={title} verb={title} final={action === cancel} barred={waits} stops={stops} act={act} after={after}>
       <p>You chose {fixed.chosen.map((row) => `${rowKey(row)} ${rowName(row)}`).join(', ') || 'nothing'}.</p>
       {error ? <Fail error={error} /> : targets ? null : <Loading />}
       {targets && ids.length ? <p><b>This applies to {jobsText(ids.length)}: {phasesText(targets.phases)}.</b> {action.effect}</p> : null}

@@ -14,7 +14,7 @@ import { zoneOf } from '../fmt/zone';
 import { useLayer, useView } from './address';
 import { Fail } from './bits';
 import { Act, Layer } from './Layer';
-import { Preview } from './Preview';
+import { useOrder } from './Preview';
 import { Replaces } from './Replaces';
 
 /** CurtailButton opens the dialog, which Calls draws on every page. */
@@ -46,7 +46,8 @@ export function Curtail({ data, status }: { data: Power; status: Status }) {
   const call = z && times && watts !== undefined ? { ...z, ...times, watts, reason: why, name: addedAt ? secondName(nameOf(z), times.from || addedAt, zone) : nameOf(z) } : undefined;
   // A length such as "2h" moves with the clock, so the key holds the typed end.
   const edit = useEdit(call && JSON.stringify([call.name, watts, call.from, untilText, why]), () => ({ document: call ? curtailment(call) : '', file: 'curtail.yaml', delete: [] }), close,
-    { say: call && `You curtailed ${scopeName(call)} to ${power(call.watts)} ${windowText(call, now, zone)}.` });
+    { say: call && `You curtailed ${scopeName(call)} to ${power(call.watts)} ${windowText(call, now, zone)}.`, urgent: true });
+  const order = useOrder(edit);
   const missing = !z ? 'Choose the place first.' : watts === undefined ? 'Fill in the kW first.' : !times ? 'Correct the time first.' : '';
   return (
     <Layer title={z ? `Curtail ${scopeName(z)}` : 'Curtail'}>
@@ -64,11 +65,11 @@ export function Curtail({ data, status }: { data: Power; status: Status }) {
           {z ? `${capital(scopeName(z))} draws ${power(z.now_w)}${z.cap_w >= 0 ? ` of ${power(z.cap_w)}` : ''}. Parking all miners frees ${power(z.shed_w)} within ${range(data.stop_ms)}.` : null}
         </p>
         <Replaces edit={edit}>{addedAt ? null : <Button onClick={() => addAt(now)}>Keep both</Button>}</Replaces>
-        {call ? <Preview {...edit.preview} changed /> : null}
+        {call ? order.preview : null}
         {edit.error ? <Fail error={edit.error} /> : null}
         <div className="actions">
           <Button onClick={close}>Close</Button>
-          <Act type="submit" variant="filled" barred={missing} disabled={!edit.ready} loading={edit.pending}>{call ? `Curtail ${scopeName(call)} to ${power(call.watts)}` : 'Curtail'}</Act>
+          <Act type="submit" {...order.button} barred={missing}>{call ? `Curtail ${scopeName(call)} to ${power(call.watts)}` : 'Curtail'}</Act>
         </div>
       </form>
     </Layer>

@@ -37,8 +37,9 @@ export const Rebid = withJob(function Rebid({ job, e }) {
   const act = async () => ({ ...await set(bid), undo: () => set(before) });
   const lasts = e.bid_holds_ms ? `At present prices, that holds for ${e.bid_holds_ms / 60_000} minutes.` : 'That may not hold for long.';
   const barred = bid === undefined ? 'Type a bid such as 0.45.' : '';
+  const stops = bid === undefined || bid === before ? undefined : { update_job: { id: job.id, bid_micro_per_hour: bid } };
   return (
-    <Ask title={`Change the bid of ${named(job)}`} verb="Change the bid" barred={barred} act={act}>
+    <Ask title={`Change the bid of ${named(job)}`} verb="Change the bid" barred={barred} stops={stops} act={act}>
       <p>
         The job bids {perGpuHour(before, e.currency)}.
         {advised ? <> It would start now at <b>{perGpuHour(advised, e.currency)}</b>. {lasts}</> : null}
@@ -99,13 +100,11 @@ export const Release = withJob(({ job }) => (
 
 export const Requeue = withJob(function Requeue({ job }) {
   const [held, setHeld] = useState(false);
+  const runs = job.phase === 'active';
   const act = () => api.requeue(job.id, held).then(() => ({ text: `You requeued ${named(job)}.` }));
   return (
-    <Ask title={`Requeue ${named(job)}`} verb="Requeue the job" act={act}>
-      <p>
-        {job.phase === 'active' ? 'Sluice tells the job to save, then stops it. ' : ''}
-        The job returns to the queue, and continues from its newest checkpoint if it has one.
-      </p>
+    <Ask title={`Requeue ${named(job)}`} verb="Requeue the job" stops={runs ? { requeue_jobs: [job.id], hold: held } : undefined} act={act}>
+      <p>The job returns to the queue{runs ? '' : ', and continues from its newest checkpoint if it has one'}.</p>
       <Checkbox size="xs" label="Keep it on hold" checked={held} onChange={(event) => setHeld(event.currentTarget.checked)} />
     </Ask>
   );
@@ -113,10 +112,12 @@ export const Requeue = withJob(function Requeue({ job }) {
 
 export const Cancel = withJob(({ job }) => {
   const devices = job.width === 1 ? 'Its device goes to its' : `Its ${job.width} devices go to their`;
+  const runs = job.phase === 'active';
   const act = () => api.cancel(job.id).then(() => ({ text: `You cancelled ${named(job)}.` }));
   return (
-    <Ask title={`Cancel ${named(job)}`} verb="Cancel the job" final barred={job.ended_ms ? 'The job has ended.' : ''} act={act}>
-      <p>{job.phase === 'active' ? `Sluice tells the job to save, then stops it. ${devices} next use.` : 'The job leaves the queue.'}</p>
+    <Ask title={`Cancel ${named(job)}`} verb="Cancel the job" final barred={job.ended_ms ? 'The job has ended.' : ''}
+      stops={runs ? { cancel_jobs: [job.id] } : undefined} act={act}>
+      <p>{runs ? `${devices} next use.` : 'The job leaves the queue.'}</p>
       {job.sweep ? <p>The other jobs of array {job.sweep} go on. To cancel them all, choose the array’s row under Jobs.</p> : null}
     </Ask>
   );

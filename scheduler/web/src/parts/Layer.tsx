@@ -1,9 +1,11 @@
 import { type ComponentProps, type ReactNode, useEffect, useId, useRef, useState } from 'react';
 import { Button, type ButtonProps, Modal } from '@mantine/core';
 import { Link, useRouter, useSearch } from '@tanstack/react-router';
+import type { StopAction } from '../api/client';
 import { type Done, tell, useAct, useDone } from '../api/done';
 import { type LayerName, layers, useLayer } from './address';
 import { Fail } from './bits';
+import { Stops, useStops } from './Stops';
 
 /** Layer lies over the page. Escape and Back close the top layer, and the focus returns to the element that opened it. */
 export function Layer({ name = 'ask', title, size = 'lg', children }: { name?: LayerName; title: string; size?: string; children: ReactNode }) {
@@ -38,21 +40,28 @@ export function Act({ barred, danger, ...rest }: { barred: string; danger?: bool
   );
 }
 
-/** Ask is the dialog before an action. A final action cannot be undone: the dialog says so and looks dangerous. */
-export function Ask({ title, verb, final, barred = '', act, after, children }: {
-  title: string; verb: string; final?: boolean; barred?: string; act: () => Promise<Done>; after?: () => void; children: ReactNode;
+/**
+ * Ask is the dialog before an action. A final action cannot be undone: the dialog says so and looks dangerous. With `stops`
+ * it shows the jobs that the action stops. Its button never waits for them, and is green only once no work is lost.
+ */
+export function Ask({ title, verb, final, barred = '', stops, act, after, children }: {
+  title: string; verb: string; final?: boolean; barred?: string; stops?: StopAction; act: () => Promise<Done>; after?: () => void; children: ReactNode;
 }) {
+  const preview = useStops(stops);
+  const danger = final || preview.stops?.loses_work;
+  const unknown = stops !== undefined && !preview.stops;
   const [, , close] = useLayer('ask');
   const action = useAct(act, () => { after?.(); close(); });
   return (
     <Layer title={title}>
       <form className="stackv" onSubmit={(e) => { e.preventDefault(); if (!barred && !action.pending) action.run(); }}>
         {children}
+        {stops ? <Stops {...preview} /> : null}
         {final ? <p className="failure">This cannot be undone.</p> : null}
         {action.error ? <Fail error={action.error} /> : null}
         <div className="actions">
           <Button onClick={close}>Close</Button>
-          <Act type="submit" variant="filled" danger={final} barred={barred} loading={action.pending}>{verb}</Act>
+          <Act type="submit" variant={unknown && !danger ? 'default' : 'filled'} danger={danger} barred={barred} loading={action.pending}>{verb}</Act>
         </div>
       </form>
     </Layer>

@@ -9,7 +9,7 @@ import { ManageFiles } from './FilesDialog';
 import { Cancel, Extend, FetchFiles, Hold, Rebid, Release, Requeue, Resize } from './JobDialogs';
 import { Act } from './Layer';
 import { AdoptDevices } from './MachinePools';
-import { Drain, Fence, Reboot, ReleaseDevice, Resume } from './NodeDialogs';
+import { Drain, Fence, Reboot, ReleaseDevice, RemoveNode, Resume } from './NodeDialogs';
 import { DeleteService } from './ServiceDialogs';
 
 interface Action { label: string; Dialog: (props: { id: string }) => ReactNode; danger?: boolean }
@@ -29,6 +29,7 @@ const actions = new Map<string, Action>([
   ['reboot-node', { label: 'Reboot node…', Dialog: Reboot }],
   ['resume-node', { label: 'Resume node…', Dialog: Resume }],
   ['fence-node', { label: 'Fence node…', Dialog: Fence, danger: true }],
+  ['remove-node', { label: 'Remove node…', Dialog: RemoveNode, danger: true }],
   ['release-device', { label: 'Release device…', Dialog: ReleaseDevice }],
   ['adopt-devices', { label: 'Adopt…', Dialog: AdoptDevices }],
   ['delete-service', { label: 'Delete…', Dialog: DeleteService, danger: true }],

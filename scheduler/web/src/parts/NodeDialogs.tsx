@@ -1,5 +1,6 @@
 import { useState } from 'react';
 import { Checkbox, NativeSelect, TextInput } from '@mantine/core';
+import { useNavigate } from '@tanstack/react-router';
 import { api } from '../api/client';
 import type { Done } from '../api/done';
 import { useNodeDevices, useNodes } from '../api/queries';
@@ -8,9 +9,9 @@ import { Ask } from './Layer';
 /** deadlines are in minutes of the real clock. */
 const deadlines = [
   { value: '', label: 'run to their end' },
-  { value: '60', label: 'save and move within 1 hour' },
-  { value: '10', label: 'save and move within 10 minutes' },
-  { value: '0', label: 'save and move at once' },
+  { value: '60', label: 'stop within 1 hour' },
+  { value: '10', label: 'stop within 10 minutes' },
+  { value: '0', label: 'stop at once' },
 ];
 
 const resume = (id: string, reason: string): Promise<Done> => api.resume(id, reason).then(() => ({ text: `You resumed node ${id}.` }));
@@ -31,14 +32,15 @@ export function Drain({ id, reboots = false }: { id: string; reboots?: boolean }
   const [reason, setReason] = useState(earlier?.reason ?? '');
   const [minutes, setMinutes] = useState('');
   const [reboot, setReboot] = useState(reboots);
+  const drain = { nodes: [id], reboot, within_ms: minutes ? Number(minutes) * 60e3 : undefined };
   const act = async (): Promise<Done> => {
-    await api.drain(id, { reason, reboot, within_ms: minutes ? Number(minutes) * 60e3 : undefined });
+    await api.drain({ ...drain, reason });
     // Resuming brings back no moved job and no earlier drain.
     const reversible = earlier?.state === '' && !reboot && minutes !== '0';
     return { text: `You drained node ${id}. It takes no new job.`, undo: reversible ? () => resume(id, 'undoes the drain') : undefined };
   };
   return (
-    <Ask title={`Drain node ${id}`} verb={reboot ? 'Drain and reboot' : 'Drain the node'} act={act}>
+    <Ask title={`Drain node ${id}`} verb={reboot ? 'Drain and reboot' : 'Drain the node'} stops={{ drain }} act={act}>
       <p>The node takes no new job, and its miners stop with its last job.{earlier?.by ? ' This replaces its present drain.' : ''}</p>
       <NetworkDevicesNote node={id} />
       <Reason value={reason} set={setReason} example="maintenance" />
@@ -62,11 +64,28 @@ export function Resume({ id }: { id: string }) {
 }
 
 export const Fence = ({ id }: { id: string }) => (
-  <Ask title={`Fence node ${id}`} verb="Fence the node" final act={() => api.fence(id).then(() => ({ text: `You fenced node ${id}.` }))}>
+  <Ask title={`Fence node ${id}`} verb="Fence the node" final stops={{ fence_node: id }}
+    act={() => api.fence(id).then(() => ({ text: `You fenced node ${id}.` }))}>
     <p>The node’s jobs count as lost, and may start elsewhere at once. Sluice uses its devices again after a reboot.</p>
     <p><b>Fence only a machine that you know is off.</b> Otherwise two copies of a job may run.</p>
   </Ask>
 );
+
+/** RemoveNode takes a dead machine off the lists. The server refuses while a job may still run there. */
+export function RemoveNode({ id }: { id: string }) {
+  const navigate = useNavigate();
+  const act = async (): Promise<Done> => {
+    await api.removeNode(id);
+    await navigate({ to: '/nodes', replace: true }); // The node's page is gone, and the dialog with it.
+    return { text: `You removed node ${id}.` };
+  };
+  return (
+    <Ask title={`Remove node ${id}`} verb="Remove the node" final act={act}>
+      <p>The node and its devices leave the lists, and their past stays in the books. If the machine comes back, it joins again.</p>
+      <p>Jobs whose only files are on this node go on without them, and may have to start again from the beginning.</p>
+    </Ask>
+  );
+}
 
 export function ReleaseDevice({ id }: { id: string }) {
   const [reason, setReason] = useState('');

@@ -12,7 +12,7 @@ import { HOUR } from '../fmt/view';
 import { useLayer } from './address';
 import { Fail } from './bits';
 import { Act, Layer } from './Layer';
-import { Preview } from './Preview';
+import { Preview, useOrder } from './Preview';
 import { Replaces } from './Replaces';
 
 const lengths = [{ value: '0', label: 'until it is resumed' }, { value: '1', label: '1 hour' }, { value: '4', label: '4 hours' }, { value: '24', label: '1 day' }, { value: '168', label: '7 days' }];
@@ -34,7 +34,8 @@ export function SetOverride({ subject, scopes, draw, onDone, children }: Props &
   const until = Number(hours) && (status?.market_ms ?? 0) + Number(hours) * HOUR;
   const edit = useEdit(rule ? JSON.stringify([scopes.map(nameOf), rule, hours]) : undefined,
     () => ({ document: rule ? ordersOf(scopes, rule, why || 'the reason that you give', until) : '', file: 'override.yaml', delete: [] }),
-    () => { close(); onDone?.(); }, { say: limits ? `You limited the power of ${subject} to ${power(watts ?? 0)}.` : `You parked ${subject}.` });
+    () => { close(); onDone?.(); }, { say: limits ? `You limited the power of ${subject} to ${power(watts ?? 0)}.` : `You parked ${subject}.`, urgent: true });
+  const order = useOrder(edit);
   const title = `${limits ? 'Limit the power of' : 'Park'} ${subject}`;
   return (
     <Layer title={title}>
@@ -46,11 +47,11 @@ export function SetOverride({ subject, scopes, draw, onDone, children }: Props &
           <NativeSelect size="xs" label="For" value={hours} onChange={(e) => setHours(e.currentTarget.value)} data={lengths} />
         </div>
         <Replaces edit={edit} />
-        {rule ? <Preview {...edit.preview} changed /> : null}
+        {rule ? order.preview : null}
         {edit.error ? <Fail error={edit.error} /> : null}
         <div className="actions">
           <Button onClick={close}>Close</Button>
-          <Act type="submit" variant="filled" barred={!rule ? 'Fill in the kW first.' : !why ? 'Fill in “Why” first.' : ''} disabled={!edit.ready} loading={edit.pending}>{title}</Act>
+          <Act type="submit" {...order.button} barred={!rule ? 'Fill in the kW first.' : !why ? 'Fill in “Reason” first.' : ''}>{title}</Act>
         </div>
       </form>
     </Layer>

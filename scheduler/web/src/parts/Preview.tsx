@@ -1,12 +1,13 @@
 import { Fragment } from 'react';
 import { Checkbox } from '@mantine/core';
-import type { Previewed } from '../api/edit';
+import type { Editing, Previewed } from '../api/edit';
 import type { PolicyPlan, PolicyVariant } from '../api/types';
 import { span } from '../fmt/time';
 import { Awaited } from './Awaited';
 import { Code, Fail } from './bits';
 import { useNow } from './known';
 import { Period } from './Period';
+import { Stops, useStops } from './Stops';
 
 /** Preview shows what a change would do and cost; it dims while it is stale and never jumps. Without `edit` it is brief. */
 export function Preview({ plan, error, at, stale, vouch, changed, edit }: Previewed & { changed: boolean; edit?: Partial<PolicyVariant> }) {
@@ -23,6 +24,23 @@ export function Preview({ plan, error, at, stale, vouch, changed, edit }: Previe
       </div>
     </section>
   );
+}
+
+/**
+ * useOrder returns the preview of an urgent edit, and the look of its button, which is green only once no work is lost. While
+ * the plan is overdue, the quick answer about the stopped jobs stands in.
+ */
+export function useOrder(edit: Editing) {
+  const quick = useStops(edit.unpriced && { policy: edit.unpriced });
+  const danger = (edit.plan?.stops ?? quick.stops)?.loses_work;
+  const preview = (
+    <>
+      <Preview {...edit.preview} changed />
+      {edit.unpriced ? <Stops {...quick} /> : null}
+      {edit.unpriced ? <p className="sec">You need not wait for the cost. This order replaces an earlier one for the same place.</p> : null}
+    </>
+  );
+  return { preview, button: { variant: edit.unpriced && !danger ? 'default' : 'filled', danger, disabled: !edit.ready, loading: edit.pending } };
 }
 
 /** typeset draws the terminal's arrow, and its gap after a name. The words and figures are the server's. */

@@ -1,5 +1,6 @@
 import { useState } from 'react';
 import { Textarea, TextInput } from '@mantine/core';
+import { useDebouncedValue } from '@mantine/hooks';
 import { api, ApiError } from '../api/client';
 import type { Done } from '../api/done';
 import type { ApplyServiceResponse, ScaleServiceRequest, Service } from '../api/types';
@@ -75,7 +76,8 @@ function Scale({ service: s }: { service: Service }) {
       value={typed[key]} onChange={(e) => setTyped({ ...typed, [key]: e.currentTarget.value })} />
   );
   return (
-    <Ask title={`Scale service ${serviceId(s)}`} verb="Scale the service" barred={complete ? '' : 'Each field needs a number.'} act={act}>
+    <Ask title={`Scale service ${serviceId(s)}`} verb="Scale the service" barred={complete ? '' : 'Each field needs a number.'}
+      stops={complete ? { scale_service: { tenant: s.tenant, name: s.name, min, max, each } } : undefined} act={act}>
       <p>The number of replicas follows the load between these limits. Set both to 0 to pause the service.</p>
       <div className="fields">
         {field('min', 'Minimum')}
@@ -86,6 +88,9 @@ function Scale({ service: s }: { service: Service }) {
   );
 }
 
+/** A preview waits so many milliseconds after the last key. */
+const typingPause = 500;
+
 function Edit({ service: s }: { service: Service }) {
   const [opened] = useState(s.document);
   const [text, setText] = useState(opened);
@@ -95,8 +100,10 @@ function Edit({ service: s }: { service: Service }) {
     return report(`You saved service ${named}.`, await api.applyService(text));
   };
   const barred = s.document === opened ? '' : 'The service has changed. Open this dialog again.';
+  const [document] = useDebouncedValue(text, typingPause);
+  const stops = document === opened ? undefined : { apply_service: { document, file: 'service.yaml' } };
   return (
-    <Ask title={`Edit service ${serviceId(s)}`} verb="Save the service" barred={barred} act={act}>
+    <Ask title={`Edit service ${serviceId(s)}`} verb="Save the service" barred={barred} stops={stops} act={act}>
       <p>Sluice replaces the replicas if you change what they run.</p>
       <Editor text={text} set={setText} />
     </Ask>
@@ -107,7 +114,7 @@ export function DeleteService({ id }: { id: string }) {
   const [tenant, name] = id.split('/');
   const act = () => api.deleteService(tenant, name).then(() => ({ text: `You deleted service ${id}.` }));
   return (
-    <Ask title={`Delete service ${id}`} verb="Delete the service" final act={act}>
+    <Ask title={`Delete service ${id}`} verb="Delete the service" final stops={{ delete_service: { tenant, name } }} act={act}>
       <p>Sluice drains and stops the replicas, and forgets the service’s document.</p>
     </Ask>
   );
