@@ -11,6 +11,7 @@ const deeds = {
   GpuLogs: 'Reading miners’ logs',
   ApplyService: 'Creating services',
   DrainNodes: 'Draining and resuming nodes',
+  RemoveNode: 'Removing nodes',
   TakeIncident: 'Taking incidents',
   IssueToken: 'Adding nodes',
   CloseMonth: 'Closing months',
