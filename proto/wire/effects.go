@@ -74,11 +74,11 @@ func forPayee(o *pb.PlannedOrder) string {
 }
 
 func nameOption(o *pb.PlannedOrder) string {
-	return strings.TrimPrefix(spellUse(o.GetUse()), "mining ")
+	return strings.TrimPrefix(SpellUse(o.GetUse()), "mining ")
 }
 
-// spellUse is NameUse with words for the mode or the miner of an option such as KAS#1 or RVN#rigel.
-func spellUse(use string) string {
+// SpellUse is NameUse with words for the mode or the miner of an option such as KAS#1 or RVN#rigel.
+func SpellUse(use string) string {
 	name, variant, has := strings.Cut(NameUse(use), "#")
 	if !has {
 		return name

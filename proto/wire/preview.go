@@ -202,7 +202,7 @@ func summarizePlan(p *pb.PolicyPlan) string {
 }
 
 func describeMove(m *pb.PlannedMove) string {
-	text := display.Count(m.GetDevices(), "device") + " " + spellUse(m.GetFrom()) + " -> " + spellUse(m.GetTo())
+	text := display.Count(m.GetDevices(), "device") + " " + SpellUse(m.GetFrom()) + " -> " + SpellUse(m.GetTo())
 	if m.GetModel() != "" {
 		text += " (" + m.GetModel() + ")"
 	}

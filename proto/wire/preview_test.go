@@ -40,8 +40,8 @@ func TestSummaryNamesOnlyAKnownCost(t *testing.T) {
 }
 
 func TestOptionsAreSpelledOut(t *testing.T) {
-	expect.Equal(t, "a miner", spellUse("mining RVN#rigel"), "mining RVN with rigel")
-	expect.Equal(t, "a mode", spellUse("mining BTC#1"), "mining BTC in mode 2")
+	expect.Equal(t, "a miner", SpellUse("mining RVN#rigel"), "mining RVN with rigel")
+	expect.Equal(t, "a mode", SpellUse("mining BTC#1"), "mining BTC in mode 2")
 }
 
 func TestAGainIsNoCost(t *testing.T) {

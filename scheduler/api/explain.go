@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -167,14 +168,14 @@ func doesSentence(d state.Device, x explain.DeviceExplanation, now workload.Inst
 	}
 	switch {
 	case d.Assigned.Kind == workload.Mining && d.Intent() == state.IntentTrial:
-		return fmt.Sprintf("%s mines %s to measure what it earns.", d.ID, d.Assigned.Option)
+		return fmt.Sprintf("%s mines %s to measure what it earns.", d.ID, optionInWords(d.Assigned))
 	case d.Assigned.Kind == workload.Mining && d.Reason.Code == workload.CodeNoPrice:
-		return fmt.Sprintf("%s mines %s, and its net is unknown.", d.ID, d.Assigned.Option)
+		return fmt.Sprintf("%s mines %s, and its net is unknown.", d.ID, optionInWords(d.Assigned))
 	case x.Delivered != nil:
-		return fmt.Sprintf("%s mines %s at %s and nets %s. The plan counts on %s, which %s.", d.ID, d.Assigned.Option,
+		return fmt.Sprintf("%s mines %s at %s and nets %s. The plan counts on %s, which %s.", d.ID, optionInWords(d.Assigned),
 			workload.FormatHashrate(x.Delivered.Hashrate), workload.RateInWords(x.Delivered.Net, currency), workload.FormatHashrate(x.Now.Hashrate), nets)
 	case d.Assigned.Kind == workload.Mining:
-		return fmt.Sprintf("%s mines %s and %s.", d.ID, d.Assigned.Option, nets)
+		return fmt.Sprintf("%s mines %s and %s.", d.ID, optionInWords(d.Assigned), nets)
 	case d.Assigned.Kind == workload.Training:
 		return fmt.Sprintf("%s runs job %d and %s.", d.ID, d.Assigned.Job, nets)
 	case d.Allocated():
@@ -192,7 +193,7 @@ func doesSentence(d state.Device, x explain.DeviceExplanation, now workload.Inst
 func orders(u workload.Use) string {
 	switch u.Kind {
 	case workload.Mining:
-		return "mine " + string(u.Option)
+		return "mine " + optionInWords(u)
 	case workload.Training:
 		return fmt.Sprintf("run job %d", u.Job)
 	}
@@ -228,11 +229,14 @@ func whyNotSentence(better explain.Alternative, gain workload.Rate, currency str
 	return fmt.Sprintf("%s would earn %s more%s %s", capital(use), workload.RateInWords(gain, currency), but, better.Reason.Sentence(currency))
 }
 
+// optionInWords names a way to mine, as in "RVN with rigel".
+func optionInWords(u workload.Use) string { return wire.SpellUse(string(u.Option)) }
+
 // useInWords names a use inside a sentence.
 func useInWords(u workload.Use) string {
 	switch u.Kind {
 	case workload.Mining:
-		return "mining " + string(u.Option)
+		return "mining " + optionInWords(u)
 	case workload.Training:
 		return "job " + u.Job.String()
 	}

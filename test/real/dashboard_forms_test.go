@@ -280,7 +280,7 @@ func (u formsUser) submit(button string) {
 // confirmAmount answers the question about an implausible amount, which must hold Apply back until then.
 func (u formsUser) confirmAmount() {
 	u.t.Helper()
-	u.shows("This amount is right")
+	u.shows("This value is right")
 	if got := u.eval("document.querySelector('main [type=submit]').disabled"); got != "true" {
 		u.t.Errorf("Apply before the answer: got disabled %s, want true", got)
 	}

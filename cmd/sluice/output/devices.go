@@ -79,7 +79,7 @@ func IsUnreachable(g *sluicev1.Gpu) bool {
 // UseCell returns the table cell that says what a device is assigned to do. It adds what the device was observed
 // doing if that differs. A terminal has a column for trouble, and a script gets the released marks instead.
 func (p *Printer) UseCell(g *sluicev1.Gpu) string {
-	if IsUnreachable(g) {
+	if p.ForPerson() && IsUnreachable(g) {
 		return string(workload.Offline)
 	}
 	use := WithObserved(p.DeviceUse(g, g.GetUse()), g.GetSeen())

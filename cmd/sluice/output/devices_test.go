@@ -28,5 +28,5 @@ func TestADeadMachineIsOffline(t *testing.T) {
 		Health: "degraded", HealthCode: "no-reading"}
 	onDeadNode := &sluicev1.Gpu{Use: "unknown"}
 	got := []string{terminal.UseCell(asic), pipe.UseCell(asic), terminal.UseCell(onDeadNode), pipe.UseCell(onDeadNode)}
-	expect.Equal(t, "uses", got, []string{"offline", "offline", "offline", "unknown"})
+	expect.Equal(t, "uses", got, []string{"offline", "mining, does not answer, may hash on, degraded: no-reading", "offline", "unknown"})
 }

@@ -397,7 +397,7 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, confirmP
 			return recordRig(ctx, a, c, e, p.GetCheckIndex())
 		}
 		if len(p.GetWarnings()) > 0 {
-			confirmPrompt = "An amount looks mistyped. " + confirmPrompt
+			confirmPrompt = "A value looks mistyped. " + confirmPrompt
 		}
 		if !o.Yes && !slices.Contains(e.from.Names, "-") {
 			if err := a.Confirm(ctx, confirmPrompt); err != nil {

@@ -1,7 +1,7 @@
 import type { Gpu } from '../api/types';
-import { fanPercent, rejectedPart } from './health';
+import { doingOf, fanPercent, rejectedPart } from './health';
 import { fixed, MINUS, NBSP } from './number';
-import { useOf, useText, useValue } from './use';
+import { useOf, useValue } from './use';
 import { isAt } from './view';
 
 /** DeviceSearch is what the address says of the list of devices, so that a view can be mailed. */
@@ -33,7 +33,7 @@ export function rowOf(g: Gpu, priced: boolean): Row {
   const earning = (use.kind === 'mining' || use.kind === 'training') && g.watts > 0;
   const place = [g.hall, g.rack, g.place].filter(Boolean).join(' / ');
   const { trouble } = g;
-  const doing = yielded(g) ? 'used by others' : useText(use);
+  const doing = yielded(g) ? 'used by others' : doingOf(g);
   return {
     g, place: place || g.site || '–', hall: [g.site, g.hall].filter(Boolean).join(' / '), use: doing, joules, ratio: joules / promised,
     earns: earning ? (g.money_per_hour.revenue * 1000) / g.watts : NaN, pays: earning && priced ? (g.money_per_hour.energy * 1000) / g.watts : NaN, trouble,

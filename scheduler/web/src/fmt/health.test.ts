@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Gpu } from '../api/types';
-import { readingNames, readingsOf } from './health';
+import { doingOf, readingNames, readingsOf } from './health';
 
 const card = (fields: Partial<Gpu>): Gpu => ({
   ...Gpu, use: 'mining', hashrate: 65e9, temperature_milli_c: 91_600, watts: 330, power_limit_w: 450, shares_accepted: 95, shares_rejected: 5, pool: 'rvn.example:3333',
@@ -32,4 +32,6 @@ test('an offline device shows no old readings', () => {
   const offline = card({ use: 'unknown', out_of_range: ['temperature'] });
   expect(texts(offline)).toEqual(Array(6).fill('–'));
   expect(marked(offline)).toEqual([]);
+  const unplugged = card({ defies: { ...Gpu.defies, cause: 'no-answer' } });
+  expect([doingOf(offline), doingOf(unplugged), texts(unplugged)[0]]).toEqual(['offline', 'offline', '–']);
 });

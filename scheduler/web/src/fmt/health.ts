@@ -1,5 +1,6 @@
 import type { Gpu } from '../api/types';
 import { count, fixed, hashrate, NBSP, power } from './number';
+import { useOf, useText } from './use';
 
 /** Reading is one figure of a device's health. The server decides whether it is out of range. */
 export interface Reading { label: string; value: string; detail: string; bad: boolean }
@@ -30,9 +31,15 @@ function powerDetail(g: Gpu): string {
   return g.power_limit_w > 0 ? `limit ${power(g.power_limit_w)}` : '';
 }
 
+/** isOffline is true if a device's node does not answer, or the machine itself. */
+const isOffline = (g: Gpu): boolean => g.use === 'unknown' || g.defies.cause === 'no-answer';
+
+/** doingOf says what a device does, as far as anybody knows. */
+export const doingOf = (g: Gpu): string => (isOffline(g) ? 'offline' : useText(useOf(g)));
+
 /** readingsOf words a device's health. An offline device has no readings, as its last ones may be long out of date. */
 export function readingsOf(g: Gpu): Record<ReadingName, Reading> {
-  const online = g.use !== 'unknown' && g.use !== 'offline';
+  const online = !isOffline(g) && g.use !== 'offline';
   const reading = (label: string, value: string, detail: string, ...figures: string[]): Reading => ({
     label, value: (online && value) || none, detail: online && value ? detail : '', bad: online && figures.some((f) => g.out_of_range.includes(f)),
   });

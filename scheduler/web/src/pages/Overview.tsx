@@ -21,6 +21,7 @@ import { Kpis } from '../parts/Kpis';
 import { Act } from '../parts/Layer';
 import { MoneyCard } from '../parts/MoneyCard';
 import { Needs } from '../parts/Needs';
+import { NoAlerts } from '../parts/NoAlerts';
 import { NodeState } from '../parts/NodeState';
 import { PlaceOverride } from '../parts/Override';
 import type { FleetSearch } from '../parts/search';
@@ -93,7 +94,7 @@ function Place({ all, earns, scope, s }: { all: FleetRow[]; earns: PlaceMoney; s
   const power = usePower(hours);
   const past = usePast(hours, scope, search.open ?? '', list);
   const broken = incidents.data?.incidents.filter((i) => at(i, scope));
-  const needs = <Needs list={broken} elsewhere={(incidents.data?.incidents.length ?? 0) - (broken?.length ?? 0)} />;
+  const needs = <Needs list={broken} elsewhere={(incidents.data?.incidents.length ?? 0) - (broken?.length ?? 0)}><NoAlerts /></Needs>;
   const node = scope.split('/').at(3);
   const odd = (k: string) => countOf(list.filter((r) => r.use === k));
   return (

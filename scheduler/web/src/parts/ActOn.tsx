@@ -10,6 +10,7 @@ import { barredAt } from '../fmt/rights';
 import { devices } from '../fmt/undo';
 import { useLayer } from './address';
 import { Act, Ask } from './Layer';
+import { onDemand } from './onDemand';
 import { RemoveOverrides, SetOverride } from './Override';
 
 /** Tendings go to miners on the network at once. The other actions write Overrides. */
@@ -24,6 +25,8 @@ const tendingNames = Object.keys(tendings) as Tending[];
 /** `all` is the whole fleet, and `place` the part of it in view. The page of one device has neither. */
 interface Props { chosen: Gpu[]; all?: Gpu[]; place?: Scope; onDone?: () => void }
 
+const TuneCard = onDemand(() => import('../forms/TuneCard').then((m) => m.TuneCard));
+
 const named = (list: Gpu[]) => (list.length === 1 ? list[0].id : devices(list.length));
 
 /** ActOn has a button for each action that can reach the chosen devices, and the action's dialog. */
@@ -36,9 +39,12 @@ export function ActOn({ chosen, all, place, onDone }: Props) {
   const held = useMemo(() => standing(policies ?? [], all ?? chosen, ids, !all), [policies, all, chosen, ids]);
   const lists = useMemo(() => shortened(policies ?? [], ids), [policies, ids]);
   if (!chosen.length) return null;
+  // A limit at the meter could only park a card that mines, so one card gets its driver's power limit instead.
+  const card = chosen.length === 1 && chosen[0].kind === 'gpu' && chosen[0].use !== 'training' ? chosen[0] : undefined;
   const buttons = [
     { name: 'park', label: 'Park…' },
-    ...(scopes.length === 1 && bounded(scopes[0]) ? [{ name: 'power', label: 'Limit power…' }] : []),
+    ...(card ? [{ name: 'tune', label: 'Power limit…' }] : []),
+    ...(!card && scopes.length === 1 && bounded(scopes[0]) ? [{ name: 'power', label: 'Limit power…' }] : []),
     ...(chosen.some((g) => g.address) ? tendingNames.map((name) => ({ name, label: tendings[name].label })) : []),
     ...(held.names.length || held.wider.length || lists.length ? [{ name: 'resume', label: 'Resume…' }] : []),
   ];
@@ -53,6 +59,7 @@ export function ActOn({ chosen, all, place, onDone }: Props) {
       {buttons.map((b, i) => <Act key={b.name} size="compact-xs" barred={i ? '' : barred} disabled={barred !== ''} danger={b.name === 'reboot'} onClick={() => ask(key(b.name))}>{b.label}</Act>)}
       {isOpen('park') ? <SetOverride {...dialog} scopes={scopes} /> : null}
       {isOpen('power') && scopes.length === 1 ? <SetOverride {...dialog} scopes={scopes} draw={chosen.reduce((a, g) => a + Math.max(0, g.watts), 0)} /> : null}
+      {isOpen('tune') && card ? <TuneCard of={card} /> : null}
       {isOpen('resume') && policies ? <RemoveOverrides {...dialog} names={held.names} lists={lists} refusal={wider} /> : null}
       {tending ? <Tend name={tending} chosen={chosen} onDone={onDone} /> : null}
     </>

@@ -1,9 +1,9 @@
 import { Link } from '@tanstack/react-router';
 import { useIncidents } from '../api/queries';
 import type { Gpu } from '../api/types';
-import { type Reading, readingNames, readingsOf } from '../fmt/health';
+import { doingOf, type Reading, readingNames, readingsOf } from '../fmt/health';
 import { smallRate } from '../fmt/rate';
-import { colourKey, useOf, useText } from '../fmt/use';
+import { colourKey, useOf } from '../fmt/use';
 import { Swatch } from '../theme/fills';
 import { slot } from '../theme/slots';
 import { useRate } from './cluster';
@@ -59,7 +59,7 @@ export function HealthTable({ devices }: { devices: Gpu[] }) {
       <tbody>
         {sorted.map((g) => {
           const readings = readingsOf(g);
-          const use = <><Swatch k={colourKey(useOf(g), slot)} /> {useText(useOf(g))}</>;
+          const use = <><Swatch k={colourKey(useOf(g), slot)} /> {doingOf(g)}</>;
           return (
             <tr key={g.id}>
               <td>

@@ -1,3 +1,4 @@
+import type { ReactNode } from 'react';
 import { Link } from '@tanstack/react-router';
 import { useIncidents, useProposals } from '../api/queries';
 import type { Incident } from '../api/types';
@@ -12,7 +13,7 @@ import { useOld, Well } from './known';
 const shownKinds = 3;
 
 /** Needs is the tile that says what needs a person: the worst incident of each kind, and changes that wait for approval. */
-export function Needs({ list, elsewhere }: { list: Incident[] | undefined; elsewhere: number }) {
+export function Needs({ list, elsewhere, children }: { list: Incident[] | undefined; elsewhere: number; children: ReactNode }) {
   const rate = useRate();
   const old = useOld('incidents');
   const approvals = useProposals().data?.proposals.filter((p) => p.may_approve).length ?? 0;
@@ -36,6 +37,7 @@ export function Needs({ list, elsewhere }: { list: Incident[] | undefined; elsew
         {elsewhere ? <li><Link className="lnk" to="/incidents" search={{ scope: undefined }}>Other places have {count(elsewhere)}.</Link></li> : null}
         {approvals ? <li><Link className="lnk" to="/changes">{count(approvals)} {approvals === 1 ? 'change waits' : 'changes wait'} for your approval.</Link></li> : null}
       </ul>
+      {children}
     </div>
   );
 }

@@ -76,7 +76,7 @@ function Body({ p, vouch, edit }: { p: PolicyPlan; vouch: Previewed['vouch']; ed
         <div className="failure stackv">
           {p.warnings.map((text, i) => <p key={i}>{text}.</p>)}
           {vouch ? (
-            <Checkbox label={p.warnings.length > 1 ? 'These amounts are right' : 'This amount is right'} checked={vouch.given}
+            <Checkbox label={p.warnings.length > 1 ? 'These values are right' : 'This value is right'} checked={vouch.given}
               onChange={(e) => vouch.set(e.currentTarget.checked)} />
           ) : null}
         </div>
