@@ -1026,13 +1026,12 @@ func (x *Server) GetVoter() bool {
 // InUse says which optional features a cluster uses, so that the dashboard can leave out the others.
 type InUse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	Tenants        bool                   `protobuf:"varint,1,opt,name=tenants,proto3" json:"tenants,omitempty"`                                  // the policy has a Tenant, or once had one
-	Statements     bool                   `protobuf:"varint,2,opt,name=statements,proto3" json:"statements,omitempty"`                            // there are tenants, or statements
-	Targets        bool                   `protobuf:"varint,3,opt,name=targets,proto3" json:"targets,omitempty"`                                  // the policy has a target, or the books remember one
-	DemandCharges  bool                   `protobuf:"varint,4,opt,name=demand_charges,json=demandCharges,proto3" json:"demand_charges,omitempty"` // a site pays for its peak or a fixed fee
-	Jobs           bool                   `protobuf:"varint,5,opt,name=jobs,proto3" json:"jobs,omitempty"`                                        // a job has been submitted
-	Services       bool                   `protobuf:"varint,6,opt,name=services,proto3" json:"services,omitempty"`
-	DemandResponse bool                   `protobuf:"varint,7,opt,name=demand_response,json=demandResponse,proto3" json:"demand_response,omitempty"` // the policy has a Signal or a Calendar
+	Tenants        bool                   `protobuf:"varint,1,opt,name=tenants,proto3" json:"tenants,omitempty"`                                     // the policy has a Tenant, or once had one
+	Statements     bool                   `protobuf:"varint,2,opt,name=statements,proto3" json:"statements,omitempty"`                               // there are tenants, or statements
+	Targets        bool                   `protobuf:"varint,3,opt,name=targets,proto3" json:"targets,omitempty"`                                     // the policy has a target, or the books remember one
+	DemandCharges  bool                   `protobuf:"varint,4,opt,name=demand_charges,json=demandCharges,proto3" json:"demand_charges,omitempty"`    // a site pays for its peak or a fixed fee
+	Jobs           bool                   `protobuf:"varint,5,opt,name=jobs,proto3" json:"jobs,omitempty"`                                           // a job has been submitted
+	DemandResponse bool                   `protobuf:"varint,6,opt,name=demand_response,json=demandResponse,proto3" json:"demand_response,omitempty"` // the policy has a Signal or a Calendar
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1098,13 +1097,6 @@ func (x *InUse) GetDemandCharges() bool {
 func (x *InUse) GetJobs() bool {
 	if x != nil {
 		return x.Jobs
-	}
-	return false
-}
-
-func (x *InUse) GetServices() bool {
-	if x != nil {
-		return x.Services
 	}
 	return false
 }
@@ -9699,7 +9691,7 @@ type PolicyPlan struct {
 	Inert         bool             `protobuf:"varint,162,opt,name=inert,proto3" json:"inert,omitempty"`                                     // the change reaches no device and no money, so no period was played
 	Stops         *StopPreview     `protobuf:"bytes,163,opt,name=stops,proto3" json:"stops,omitempty"`                                      // absent if no running job stops
 	Unmeasured    bool             `protobuf:"varint,164,opt,name=unmeasured,proto3" json:"unmeasured,omitempty"`                           // the change tunes GPUs, so its cost is unknown until they are measured again
-	PerDay        bool             `protobuf:"varint,165,opt,name=per_day,json=perDay,proto3" json:"per_day,omitempty"`                     // the lines give rates by the day, as the cluster is a single rig
+	PerDay        bool             `protobuf:"varint,165,opt,name=per_day,json=perDay,proto3" json:"per_day,omitempty"`                     // the lines give rates by the day, as the cluster is small; see Status.small
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -13739,7 +13731,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\tR\x05state\x12\x14\n" +
-	"\x05voter\x18\x04 \x01(\bR\x05voter\"\xdb\x01\n" +
+	"\x05voter\x18\x04 \x01(\bR\x05voter\"\xbf\x01\n" +
 	"\x05InUse\x12\x18\n" +
 	"\atenants\x18\x01 \x01(\bR\atenants\x12\x1e\n" +
 	"\n" +
@@ -13747,9 +13739,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"statements\x12\x18\n" +
 	"\atargets\x18\x03 \x01(\bR\atargets\x12%\n" +
 	"\x0edemand_charges\x18\x04 \x01(\bR\rdemandCharges\x12\x12\n" +
-	"\x04jobs\x18\x05 \x01(\bR\x04jobs\x12\x1a\n" +
-	"\bservices\x18\x06 \x01(\bR\bservices\x12'\n" +
-	"\x0fdemand_response\x18\a \x01(\bR\x0edemandResponse\"\xbf\x01\n" +
+	"\x04jobs\x18\x05 \x01(\bR\x04jobs\x12'\n" +
+	"\x0fdemand_response\x18\x06 \x01(\bR\x0edemandResponse\"\xbf\x01\n" +
 	"\fDeviceCounts\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x03R\x05total\x12\x16\n" +
 	"\x06mining\x18\x02 \x01(\x03R\x06mining\x12\x1a\n" +

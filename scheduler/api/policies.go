@@ -179,23 +179,10 @@ func (o *operator) preview(ctx context.Context, v *state.View, c change.Change) 
 	if len(p.Stops.Jobs) > 0 {
 		m.Stops = stopPreview(rights(ctx, v), v, p.Stops, c.After.Zone())
 	}
-	m.Unmeasured, m.PerDay = p.Unmeasured, isRig(v)
+	m.Unmeasured, m.PerDay = p.Unmeasured, v.Small()
 	m.Inert, m.Warnings = c.Inert, plausible.CheckChange(v.Policy, c.After)
 	o.previews.record(c.Digest(v.Policy), m)
 	return m, nil
-}
-
-// maxRigDevices is the most devices of a rig, whose owner counts money by the day.
-const maxRigDevices = 16
-
-// isRig reports whether the cluster is a few devices of one owner.
-func isRig(v *state.View) bool {
-	for d := range v.Policy.OfKind(config.KindTenant) {
-		if d.Name != string(workload.Spec{}.Default().Tenant) { // The set-up writes this one.
-			return false
-		}
-	}
-	return v.Devices.Len() <= maxRigDevices
 }
 
 func (o *operator) ApplyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyRequest) (*sluicev1.ApplyPolicyResponse, error) {

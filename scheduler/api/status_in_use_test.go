@@ -13,10 +13,10 @@ func TestFeaturesComeIntoUse(t *testing.T) {
 	const rig = "{kind: Site, name: main, zone: UTC, power: {cap: 5kW}}\n---\n{kind: Tenant, name: default, billing: internal}"
 	type got struct{ small, tenants, statements, targets bool }
 	for more, want := range map[string]got{
-		"": {small: true},
-		"\n---\n{kind: Tenant, name: acme}":                            {tenants: true, statements: true},
-		"\n---\n{kind: Site, name: shed, zone: UTC, power: {cap: 5kW}}": {},
-		"\n---\n{kind: Target, name: ai, measure: devices, of: owned, use: training, min: 20%}":      {small: true, targets: true},
+		"":                                  {small: true},
+		"\n---\n{kind: Tenant, name: acme}": {tenants: true, statements: true},
+		"\n---\n{kind: Site, name: shed, zone: UTC, power: {cap: 5kW}}":                         {},
+		"\n---\n{kind: Target, name: ai, measure: devices, of: owned, use: training, min: 20%}": {small: true, targets: true},
 	} {
 		docs, err := config.Parse("policy.yaml", []byte(rig+more))
 		expect.NoError(t, err)

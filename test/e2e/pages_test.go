@@ -123,7 +123,7 @@ func pagesOf(d *demo, busy bool) []shownPage {
 		{"overview", "/", some("[role=application]")}, {"incidents", "/incidents", "document.querySelector('.verdict')"}, {"power", "/power", some(".windows")}, {"targets", "/targets", some(".gauges li")},
 		{"settings", "/settings", "document.querySelector('.settings')"},
 		{"jobs", "/jobs", some("table.rows tbody tr")}, {"money", "/money", some("table")}, {"policies", "/policies", "document.querySelector('.doclist button')"}, {"changes", "/changes", "true"},
-		{"statements", "/statements", "true"},
+		{"statements", "/statements", "true"}, {"alerts", "/settings?form=alerts", "document.querySelector('.receiver')"},
 		{"trends", "/trends", some(".uptime canvas")},
 		{"nodes", "/nodes", some("table.rows tbody tr")},
 		{"devices", "/devices", some(".devices .line")}, {"services", "/services", "document.querySelector('section[aria-label=Services]')"},

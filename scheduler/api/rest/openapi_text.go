@@ -179,7 +179,7 @@ var httpRoutes = map[string]httpRoute{
 		parameters: []object{queryParameter("remember", "true keeps it for 30 days, or until the token ends")}},
 	"/session/link": {id: "SessionFromLink", summary: "Exchanges the token of a sign-in link for a cookie that lasts 30 days. A link works once.",
 		contentType: "text/plain", post: true, statuses: map[string]string{"204": "The browser is signed in."}},
-	"/logout":  {id: "Logout", summary: "Ends the login of a browser.", contentType: "text/plain", public: true, post: true, statuses: map[string]string{"204": "It has ended."}},
+	"/logout": {id: "Logout", summary: "Ends the login of a browser.", contentType: "text/plain", public: true, post: true, statuses: map[string]string{"204": "It has ended."}},
 }
 
 // describe returns the route's Swagger path item. The argument is the common error response.

@@ -11,18 +11,22 @@ import { loadSlots } from './theme/slots';
 import { theme } from './theme/theme';
 import './theme/index.css';
 
+function start() {
+  askEarly();
+  loadSlots();
+  followPrinting();
+  createRoot(document.getElementById('root')!).render(
+    <StrictMode>
+      <MantineProvider theme={theme} defaultColorScheme="auto">
+        <QueryClientProvider client={client}>
+          <RouterProvider router={router} />
+        </QueryClientProvider>
+      </MantineProvider>
+    </StrictMode>,
+  );
+}
+
 // A browser does not load the page again if only the fragment changes, as when a link is pasted into an open tab.
 addEventListener('hashchange', () => { if (hasToken()) location.reload(); });
-await takeToken();
-askEarly();
-loadSlots();
-followPrinting();
-createRoot(document.getElementById('root')!).render(
-  <StrictMode>
-    <MantineProvider theme={theme} defaultColorScheme="auto">
-      <QueryClientProvider client={client}>
-        <RouterProvider router={router} />
-      </QueryClientProvider>
-    </MantineProvider>
-  </StrictMode>,
-);
+// A top-level await would make the bundler split the first script.
+void takeToken().then(start);

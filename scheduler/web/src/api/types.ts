@@ -35,8 +35,8 @@ export interface SiteStatus { name: string; zone: string; cap_w: number; now_w: 
 export const SiteStatus: SiteStatus = { name: '', zone: '', cap_w: 0, now_w: 0, energy_micro_per_kwh: 0, energy_known: false, watts_estimated: false, estimated_w: 0, legal_entity: '', highest: HighestDraw, demand_charges: [HighestDraw], promises: [Promise], quota: EnergyQuota, floors: [Floor], grid_micro_per_hour: 0, energy_assumed_micro_per_kwh: 0, peak_charges_micro_per_hour: 0 };
 export interface Budget { tenant: string; amount: number; spent: number; committed: number; until_ms: number }
 export const Budget: Budget = { tenant: '', amount: 0, spent: 0, committed: 0, until_ms: 0 };
-export interface InUse { tenants: boolean; statements: boolean; targets: boolean; demand_charges: boolean; jobs: boolean; services: boolean; demand_response: boolean }
-export const InUse: InUse = { tenants: false, statements: false, targets: false, demand_charges: false, jobs: false, services: false, demand_response: false };
+export interface InUse { tenants: boolean; statements: boolean; targets: boolean; demand_charges: boolean; jobs: boolean; demand_response: boolean }
+export const InUse: InUse = { tenants: false, statements: false, targets: false, demand_charges: false, jobs: false, demand_response: false };
 export interface FeedFault { feed: string; text: string; next: string; since_ms: number; age_ms: number; covered: boolean }
 export const FeedFault: FeedFault = { feed: '', text: '', next: '', since_ms: 0, age_ms: 0, covered: false };
 export interface CoinHashprice { coin: string; algorithm: string; merged: string[]; decimal: string; unit: string; age_ms: number; held_until_ms: number }

@@ -11,10 +11,12 @@ import { PastCalls } from '../parts/Calls';
 import { Caps } from '../parts/Caps';
 import { CurtailButton } from '../parts/Curtail';
 import { Source, Well } from '../parts/known';
+import { onDemand } from '../parts/onDemand';
 import { Orders } from '../parts/Orders';
 import { PowerChart } from '../parts/PowerChart';
 import { PriceCard } from '../parts/PriceCard';
-import { Week } from '../parts/Week';
+
+const Week = onDemand(() => import('../parts/Week').then((m) => m.Week));
 
 /** Power answers whether every place is under its cap, what lowers the caps, and what could be shed. */
 export function Power() {

@@ -22,6 +22,7 @@ import { tenant } from '../forms/tenant';
 import { tuning } from '../forms/tuning';
 import { useGo } from '../parts/address';
 import { Pending } from '../parts/bits';
+import { useShown } from '../parts/cluster';
 
 const forms = [price, night, cap, ban, pool, coin, tuning, tenant, customer, person];
 
@@ -34,6 +35,7 @@ export function Settings() {
 }
 
 function Topics({ current }: { current: string }) {
+  const shown = useShown(); // The menu of a small cluster lacks Targets until it has one.
   return (
     <div className="hd">
       <h1>Settings</h1>
@@ -41,6 +43,7 @@ function Topics({ current }: { current: string }) {
         {[...forms, alerts].map((f) => (
           <Link key={f.name} to="/settings" search={{ form: f.name }} aria-current={f.name === current ? 'page' : undefined}>{f.title}</Link>
         ))}
+        {shown('targets') ? null : <Link to="/targets">Targets</Link>}
       </nav>
     </div>
   );
