@@ -45,11 +45,12 @@ export function Act({ barred, danger, ...rest }: { barred: string; danger?: bool
  * it shows the jobs that the action stops. Its button never waits for them, and is green only once no work is lost.
  */
 export function Ask({ title, verb, final, barred = '', stops, act, after, children }: {
-  title: string; verb: string; final?: boolean; barred?: string; stops?: StopAction; act: () => Promise<Done>; after?: () => void; children: ReactNode;
+  title: string; verb: string; final?: boolean; barred?: string; stops?: StopAction;
+  act: () => Promise<Done>; after?: () => void; children: ReactNode;
 }) {
   const preview = useStops(stops);
   const danger = final || preview.stops?.loses_work;
-  const unknown = stops !== undefined && !preview.stops;
+  const variant = stops && !preview.stops && !danger ? 'default' : 'filled';
   const [, , close] = useLayer('ask');
   const action = useAct(act, () => { after?.(); close(); });
   return (
@@ -61,7 +62,7 @@ export function Ask({ title, verb, final, barred = '', stops, act, after, childr
         {action.error ? <Fail error={action.error} /> : null}
         <div className="actions">
           <Button onClick={close}>Close</Button>
-          <Act type="submit" variant={unknown && !danger ? 'default' : 'filled'} danger={danger} barred={barred} loading={action.pending}>{verb}</Act>
+          <Act type="submit" variant={variant} danger={danger} barred={barred} loading={action.pending}>{verb}</Act>
         </div>
       </form>
     </Layer>

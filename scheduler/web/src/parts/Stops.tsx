@@ -17,11 +17,12 @@ export function useStops(action: StopAction | undefined) {
 /** Stops shows the server's sentences about the jobs that an action stops. Without an answer it says that jobs may stop. */
 export function Stops({ stops, error }: { stops?: StopPreview; error: Error | null }) {
   const lines = stops ? [...stops.jobs.map((j) => j.text), stops.summary].filter(Boolean) : [];
+  const excuse = error ? `The server has not said which: ${error.message}.` : 'Asking the server which…';
   return (
     <section className={stops?.loses_work ? 'stackv failure' : 'stackv'} aria-label="Stopped jobs" aria-busy={!stops && !error}>
       {lines.map((text, i) => <p key={i}>{text}</p>)}
       {stops && !lines.length ? <p className="sec">No running job stops.</p> : null}
-      {stops ? null : <p><b>Running jobs may stop.</b> {error ? `The server has not said which: ${error.message}.` : 'Asking the server which…'}</p>}
+      {stops ? null : <p><b>Running jobs may stop.</b> {excuse}</p>}
     </section>
   );
 }
