@@ -186,16 +186,16 @@ func (o *operator) preview(ctx context.Context, v *state.View, c change.Change) 
 }
 
 // maxRigDevices is the most devices of a rig, whose owner counts money by the day.
-const maxRigDevices = 16
+const maxRigDevices = 50
 
-// isRig reports whether the cluster is a few devices of one owner.
+// isRig reports whether the cluster is a few devices of one owner, at one site.
 func isRig(v *state.View) bool {
 	for d := range v.Policy.OfKind(config.KindTenant) {
 		if d.Name != string(workload.Spec{}.Default().Tenant) { // The set-up writes this one.
 			return false
 		}
 	}
-	return v.Devices.Len() <= maxRigDevices
+	return v.Devices.Len() <= maxRigDevices && len(slices.Collect(v.Policy.OfKind(config.KindSite))) <= 1
 }
 
 func (o *operator) ApplyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyRequest) (*sluicev1.ApplyPolicyResponse, error) {
