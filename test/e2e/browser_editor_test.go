@@ -115,7 +115,11 @@ func (u *pageUser) previewIsTheServers(t *testing.T) {
 	}
 	for phrase, figures := range phrases {
 		var micros []float64
-		u.eval(fmt.Sprintf("((p) => [%s])(lastPlan)", figures), &micros)
+		hours := 1
+		if strings.Contains(phrase, "USD/h") && u.text("lastPlan.per_day") == "true" {
+			phrase, hours = strings.NewReplacer("USD/h", "USD/day", "in this hour", "at present").Replace(phrase), 24
+		}
+		u.eval(fmt.Sprintf("((p) => [%s].map((micro) => micro * %d))(lastPlan)", figures, hours), &micros)
 		amounts := regexp.MustCompile(strings.ReplaceAll(phrase, "#", `(-?[\d,.]+)`)).FindStringSubmatch(shown)
 		if amounts == nil {
 			t.Fatalf("got %q, want %q in it", shown, phrase)
