@@ -9690,7 +9690,7 @@ type PolicyPlan struct {
 	Warnings      []string         `protobuf:"bytes,161,rep,name=warnings,proto3" json:"warnings,omitempty"`                                // about implausible amounts, which a person should confirm
 	Inert         bool             `protobuf:"varint,162,opt,name=inert,proto3" json:"inert,omitempty"`                                     // the change reaches no device and no money, so no period was played
 	Stops         *StopPreview     `protobuf:"bytes,163,opt,name=stops,proto3" json:"stops,omitempty"`                                      // absent if no running job stops
-	Unmeasured    bool             `protobuf:"varint,164,opt,name=unmeasured,proto3" json:"unmeasured,omitempty"`                           // the change tunes GPUs, so its cost is unknown until they are measured again
+	Unmeasured    bool             `protobuf:"varint,164,opt,name=unmeasured,proto3" json:"unmeasured,omitempty"`                           // the cost is unknown until some GPUs are measured, as after a new tuning
 	PerDay        bool             `protobuf:"varint,165,opt,name=per_day,json=perDay,proto3" json:"per_day,omitempty"`                     // the lines give rates by the day, as the cluster is small; see Status.small
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -9943,7 +9943,7 @@ type PlannedEffect struct {
 	// job-start.
 	Kind          string        `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	Devices       int64         `protobuf:"varint,2,opt,name=devices,proto3" json:"devices,omitempty"`
-	When          string        `protobuf:"bytes,3,opt,name=when,proto3" json:"when,omitempty"`              // "at once", "soon" (after a dwell), or a local time
+	When          string        `protobuf:"bytes,3,opt,name=when,proto3" json:"when,omitempty"`              // "at once", "soon" (after a dwell), "on" a local time, or "soon after" one
 	AtMs          int64         `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"` // 0 unless the effect has a date
 	Before        *PlannedOrder `protobuf:"bytes,5,opt,name=before,proto3" json:"before,omitempty"`          // without the change
 	After         *PlannedOrder `protobuf:"bytes,6,opt,name=after,proto3" json:"after,omitempty"`

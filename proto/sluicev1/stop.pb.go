@@ -30,7 +30,7 @@ type StopPreview struct {
 	UnsavedGpuMs  int64                  `protobuf:"varint,3,opt,name=unsaved_gpu_ms,json=unsavedGpuMs,proto3" json:"unsaved_gpu_ms,omitempty"` // the GPU time without a checkpoint, of the jobs that the caller may see
 	LosesWork     bool                   `protobuf:"varint,4,opt,name=loses_work,json=losesWork,proto3" json:"loses_work,omitempty"`            // one of those jobs loses work
 	Finishing     int64                  `protobuf:"varint,5,opt,name=finishing,proto3" json:"finishing,omitempty"`                             // jobs that run to their end on a drained node
-	Summary       string                 `protobuf:"bytes,6,opt,name=summary,proto3" json:"summary,omitempty"`                                  // what the list leaves out, or that no job stops; empty if the list says all
+	Summary       string                 `protobuf:"bytes,6,opt,name=summary,proto3" json:"summary,omitempty"`                                  // what the list leaves out; empty if the list says all, or if no job is affected
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
