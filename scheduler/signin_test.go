@@ -150,7 +150,7 @@ func TestTheFirstLinkWorksOnce(t *testing.T) {
 	expect.NoError(t, err)
 	link.ExpiresAt = time.Now().Add(identity.LinkLife).UnixMilli()
 	for _, want := range []int{http.StatusNoContent, http.StatusUnauthorized} {
-		expect.NoError(t, s.TakeFirst(t.Context(), First{Admin: "olga", Link: &link}))
+		expect.NoError(t, s.TakeFirst(t.Context(), First{Admin: "olga", Link: &link, Policy: "{kind: Tenant, name: default}"}))
 		got, _ := newBrowser(t, s).signIn("/session/link", token)
 		expect.Equal(t, "the status", got, want)
 	}

@@ -152,7 +152,7 @@ func TestOpenAPIIsWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer h.Close()
-	if got, want := len(h.patterns), 21; got != want {
+	if got, want := len(h.patterns), 22; got != want {
 		t.Errorf("got %d routes, want %d: say in ../paths_test.go who may take a new one", got, want)
 	}
 	for _, pattern := range h.patterns {
