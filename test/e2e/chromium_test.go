@@ -89,7 +89,11 @@ func ownGroup(cmd *exec.Cmd) {
 // browser's messages, so that nothing said before an answer is missed.
 func (p *page) hear(event any) {
 	switch e := event.(type) {
-	case *runtime.EventExceptionThrown, *log.EventEntryAdded:
+	case *runtime.EventExceptionThrown:
+	case *log.EventEntryAdded:
+		if strings.Contains(e.Entry.URL, "/logs/gpus/") && strings.Contains(e.Entry.Text, "status of 404") {
+			return // A device that has not mined has no log, and its page says so.
+		}
 	case *runtime.EventConsoleAPICalled:
 		if e.Type != runtime.ConsoleAPICalledTypeError && e.Type != runtime.ConsoleAPICalledTypeWarning {
 			return

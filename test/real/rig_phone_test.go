@@ -33,7 +33,7 @@ func TestARigOnAPhone(t *testing.T) {
 	})
 	server.types(blocksOf(t, rigPage, "Set it up", 2)[0][0])
 	said := server.types(`script -qec "sluice cluster init --rig --start -y --power-price '0.06 USD/kWh' --prices-url http://` + mirrorAddr +
-		` --pool 'RVN rvn.pool.example:6060 ` + rigCoins[1].wallet + `'" /dev/null </dev/null`)
+		` --pool 'RVN rvn.pool.example:6060 ` + rigCoins[1].wallet + `' </dev/null" /dev/null </dev/null`)
 	link := regexp.MustCompile(`https://\S+#link=\w+`).FindString(said)
 	if link == "" {
 		t.Fatalf("got\n%s\nwant a sign-in link", said)

@@ -59,7 +59,7 @@ export function Money() {
       {!all.data ? (all.error ? null : <Loading />) : (
         <div className="stackv">
           {!all.data.total.device_ms && to >= named[0].from ? (
-            <p className="card note">This page counts hours that are over, and has none for these days yet. <Link className="lnk" to="/">Overview</Link> includes the present hour.</p>
+            <p className="card note">This page counts hours that are over, and has none for these days yet. <Link className="lnk inline" to="/">Overview</Link> includes the present hour.</p>
           ) : null}
           <div>
             <Figures books={all.data} before={against?.before} comparable={!against?.books_begin_ms}>

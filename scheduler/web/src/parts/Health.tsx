@@ -20,12 +20,13 @@ export const Trouble = ({ of: g }: { of: Gpu }) => (g.trouble ? <span className=
 export function Health({ of: g }: { of: Gpu }) {
   const readings = readingsOf(g);
   const incident = useIncidents().data?.incidents.find((i) => i.key === g.incident);
+  const steps = incident?.steps.filter((s) => s.action !== 'explain-device') ?? []; // That step leads here.
   return (
     <>
       {g.trouble ? (
         <div className="failure stackv" role="status">
           <p><b>{incident?.text ?? g.trouble}.</b>{incident?.next ? ` To do: ${incident.next}.` : ''}</p>
-          {incident?.steps.length ? <div className="controls">{incident.steps.filter((s) => !s.action.startsWith('explain')).map((s) => <StepControl key={s.command} step={s} />)}</div> : null}
+          {steps.length ? <div className="controls">{steps.map((s) => <StepControl key={s.command} step={s} />)}</div> : null}
         </div>
       ) : null}
       <dl className="health card" aria-label="Health">

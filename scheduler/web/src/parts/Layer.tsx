@@ -48,11 +48,11 @@ export function Ask({ title, verb, final, barred = '', stops, act, after, childr
   title: string; verb: string; final?: boolean; barred?: string; stops?: StopAction;
   act: () => Promise<Done>; after?: () => void; children: ReactNode;
 }) {
-  const preview = useStops(stops);
-  const danger = final || preview.stops?.loses_work;
-  const variant = stops && !preview.stops && !danger ? 'default' : 'filled';
   const [, , close] = useLayer('ask');
   const action = useAct(act, () => { after?.(); close(); });
+  const preview = useStops(stops, action.pending || action.over);
+  const danger = final || preview.stops?.loses_work;
+  const variant = stops && !preview.stops && !danger ? 'default' : 'filled';
   return (
     <Layer title={title}>
       <form className="stackv" onSubmit={(e) => { e.preventDefault(); if (!barred && !action.pending) action.run(); }}>

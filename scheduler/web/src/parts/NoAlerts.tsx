@@ -13,7 +13,7 @@ export function NoAlerts() {
     <p className="sm sec">
       Sluice itself notifies nobody{gaps[status.unnotified.join()] ?? ' when something breaks'}.{' '}
       {caller.may.includes('SetReceiver')
-        ? <Link className="lnk" style={{ textDecoration: 'underline' }} to="/settings" search={{ form: 'alerts' }}>Set up alerts</Link>
+        ? <Link className="lnk inline" to="/settings" search={{ form: 'alerts' }}>Set up alerts</Link>
         : 'To get alerts, ask an admin.'}
     </p>
   );

@@ -5,11 +5,14 @@ import type { StopPreview } from '../api/types';
 /** The unsaved work grows, so an open dialog asks again after so many milliseconds. */
 const renewAfter = 5000;
 
-/** useStops asks which running jobs an action would stop. An answer about another choice never stands in. */
-export function useStops(action: StopAction | undefined) {
+/**
+ * useStops asks which running jobs an action would stop. An answer about another choice never stands in. It stops asking once
+ * the action is `sent`, as its subject may then be gone.
+ */
+export function useStops(action: StopAction | undefined, sent = false) {
   const { data, error } = useQuery({
     queryKey: ['stops', action], queryFn: ({ signal }) => api.previewStops(action ?? {}, signal),
-    enabled: action !== undefined, refetchInterval: renewAfter, retry: false, gcTime: 0,
+    enabled: action !== undefined && !sent, refetchInterval: renewAfter, retry: false, gcTime: 0,
   });
   return { stops: error ? undefined : data, error };
 }
