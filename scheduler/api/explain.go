@@ -167,6 +167,8 @@ func doesSentence(d state.Device, x explain.DeviceExplanation, now workload.Inst
 		return fmt.Sprintf("%s is %s.", d.ID, d.Use.Kind)
 	}
 	switch {
+	case d.Defies.Cause == workload.NoAnswer:
+		return fmt.Sprintf("%s was told to %s.", d.ID, orders(d.Assigned))
 	case d.Assigned.Kind == workload.Mining && d.Intent() == state.IntentTrial:
 		return fmt.Sprintf("%s mines %s to measure what it earns.", d.ID, optionInWords(d.Assigned))
 	case d.Assigned.Kind == workload.Mining && d.Reason.Code == workload.CodeNoPrice:

@@ -119,7 +119,8 @@ func (s *Supervisor) recordFault(w *watch, in *Input, now reconcile.Now) {
 			s.Dirty = true
 		}
 	case !listed:
-	case healed, old.Code == workload.FaultPoolDown && w.order.Mine == nil,
+	case old.Code == workload.FaultNoReading && w.start.machine && in.Sample.Hashrate > 0, // Its warm-up need not end first.
+		healed, old.Code == workload.FaultPoolDown && w.order.Mine == nil,
 		in.Device.Kind == workload.GPU && now.Wall.Sub(old.At) >= health.WarnFor: // A GPU that runs jobs may never mine again.
 		delete(s.memory.Faults, w.uuid)
 		s.Dirty = true

@@ -184,6 +184,13 @@ func TestAPoolsOutageRestartsNothing(t *testing.T) {
 	}
 }
 
+func TestAMachineThatAnswersAgainLosesItsFault(t *testing.T) {
+	n := asic().play(time.Hour)
+	expect.Equal(t, "unplugged", n.play(10*time.Minute, silent, n.noShares).fault(), workload.FaultNoReading)
+	n.Supervisor = New(Rules{}, &n.memory)
+	expect.Equal(t, "back under a new agent", n.play(2*tick).fault(), "")
+}
+
 func TestAMinerTakesItsSpareAndReturns(t *testing.T) {
 	n := newNode(workload.GPU, 1, "a:1", "b:1").play(time.Minute)
 	n.Probed("a:1", false)

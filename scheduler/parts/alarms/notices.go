@@ -144,8 +144,11 @@ func incidentNotice(i incident.Incident) notify.Notice {
 	if i.Severity() == incident.SeverityCritical {
 		n.About = notify.Critical
 	}
-	if i.Step.Command != "" {
-		n.Next = i.Step.Command
+	switch command := i.Step.Command; { // A command alone would lack its condition, such as that of a fence.
+	case n.Next == "":
+		n.Next = command
+	case command != "" && !strings.Contains(n.Next, command):
+		n.Next += ": " + command
 	}
 	return n
 }

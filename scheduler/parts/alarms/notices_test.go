@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/connect/notify"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -153,5 +154,19 @@ func TestAGrowingLossIsSentAgainAndItsEndReachesEveryRoute(t *testing.T) {
 		o.pass(2 * time.Hour)
 		o.standing = nil
 		o.pass(time.Minute, "over "+name)
+	}
+}
+
+func TestANoticeGivesAdviceBeforeItsCommand(t *testing.T) {
+	for advice, want := range map[string]string{
+		"if it is powered off, fence it": "if it is powered off, fence it: sluice node fence n1",
+		"run sluice node fence n1":       "run sluice node fence n1",
+		"":                               "sluice node fence n1",
+	} {
+		i := incident.Incident{Kind: incident.NotHeard, Next: advice}
+		i.Step.Command = "sluice node fence n1"
+		if got := incidentNotice(i).Next; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

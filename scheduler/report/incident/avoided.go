@@ -20,6 +20,7 @@ type outage struct {
 	nodes []workload.NodeID
 	// These count the devices that rest, that wait for the pool, and that work for a spare in their slots.
 	resting, waiting, onSpare int
+	retrying                  int // These mine at the pool again, which has yet to prove itself.
 }
 
 // findAvoided lists the pools and miners that devices avoid. A pool makes one incident for the fleet.
@@ -114,6 +115,8 @@ func (o *outage) add(d state.Device, a market.Avoid) bool {
 	switch {
 	case d.Assigned.Kind == workload.Parked:
 		o.resting++
+	case retries(&d, a):
+		o.retrying++
 	case waits(d, a):
 		o.waiting++
 	case a.Phase == market.Staying:
@@ -151,7 +154,12 @@ func (o *outage) describe() Incident {
 		i.Text = fmt.Sprintf("Miner %s keeps failing with %s on %s: %s", a.Miner, a.Algorithm, where, a.Detail)
 		i.Next = "compare its output with its arguments; a change of the Miner has it tried again at once"
 	}
-	i.Text += clause(len(i.Devices)-o.resting-o.waiting-o.onSpare, "does other work", "do other work") + clause(o.resting, "rests", "rest")
+	if o.retrying == len(i.Devices) {
+		i.Text = fmt.Sprintf("Pool %s had failed for %s: %s", a.Pool, where, a.Detail)
+		i.Next = "nothing: the incident ends once the pool has worked for some minutes"
+	}
+	i.Text += clause(o.retrying, "tries it again", "try it again")
+	i.Text += clause(len(i.Devices)-o.resting-o.waiting-o.onSpare-o.retrying, "does other work", "do other work") + clause(o.resting, "rests", "rest")
 	i.Text += clause(o.onSpare, "works for a spare pool", "work for a spare pool") + clause(o.waiting, "waits for it", "wait for it")
 	if a.Pool != "" {
 		i.What, i.Step = string(a.Pool), nextstep.Shell("sluice pool check "+string(a.Pool))
@@ -172,6 +180,11 @@ func clause(devices int, singular, plural string) string {
 		return "; 1 device " + singular
 	}
 	return fmt.Sprintf("; %d devices %s", devices, plural)
+}
+
+// retries reports whether a device has been sent back to a pool that had failed.
+func retries(d *state.Device, a market.Avoid) bool {
+	return a.Pool != "" && a.Retry != 0 && d.Assigned.Kind == workload.Mining && d.Work.Pool == a.Pool
 }
 
 // waits reports whether a device stays with its failing pool, and has no spare that gives it work.

@@ -44,6 +44,11 @@ func TestIncidentsNameTheCause(t *testing.T) {
 			edit(*f, func(d *state.Device) { d.Health, d.Code = workload.Degraded, "pool-down" }, 0)
 			edit(*f, parked, 0, 1)
 		}, "pool-down/main: Pool main cannot be reached from 2 nodes: refused; 8 devices do other work; 2 devices rest"},
+		"a pool that is tried again": {func(f *Facts) {
+			retried := dead
+			retried.Retry = 1
+			edit(*f, func(d *state.Device) { d.Avoids, d.Work.Pool = []market.Avoid{retried}, "main" }, 0)
+		}, "pool-down/main: Pool main had failed for n1: refused; 1 device tries it again"},
 		"machines that have just lost their pool": {func(f *Facts) { silent(f); sampled(f, workload.Sample{NoPool: true}) }, ""},
 		"one machine without a pool": {func(f *Facts) {
 			sampled(f, workload.Sample{NoPool: true})

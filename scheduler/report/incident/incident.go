@@ -137,6 +137,8 @@ type Incident struct {
 	DataLost bool
 	// Harmless marks ordinary work of others. It is listed, but is no fault and notifies nobody.
 	Harmless bool
+	// Unconfirmed marks the last known symptom of devices that are offline. It ranks below all that is known.
+	Unconfirmed bool
 	// Log holds the log's record of the incident, with its owner.
 	Log state.Incident
 }
@@ -298,8 +300,11 @@ func (l *list) sort() {
 }
 
 func rank(i Incident) int {
-	if i.Severity() == SeverityCritical {
+	switch {
+	case i.Severity() == SeverityCritical:
 		return 0
+	case i.Unconfirmed:
+		return 2
 	}
 	return 1
 }

@@ -16,7 +16,7 @@ func OutOfRange(d *state.Device, s workload.Sample, verdict workload.Verdict, se
 			figures = append(figures, figure)
 		}
 	}
-	symptoms := d.Symptoms | s.Symptoms
+	symptoms := presentSymptoms(d, s)
 	unpaid := hasFault(d, workload.FaultRejected, workload.FaultStale)
 	lacksRate := verdict.Faulty() && verdict != workload.VerdictNoPool && !(verdict == workload.VerdictLow && unpaid)
 	hashesAgainstUse := seen != "" && d.Kind == workload.ASIC && s.Hashrate > 0

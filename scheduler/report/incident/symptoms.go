@@ -39,7 +39,7 @@ func (l *list) findSymptoms() {
 	var keys []string
 	groups := map[string][]faultyDevice{}
 	for _, d := range l.Suspects {
-		if d.Symptoms == 0 || d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline {
+		if d.Symptoms == 0 || d.Use.Kind == workload.Offline {
 			continue
 		}
 		for _, rule := range symptomRules {
@@ -48,10 +48,14 @@ func (l *list) findSymptoms() {
 			}
 			faulty := faultyDevice{d, fault{kind: rule.kind, code: rule.code, step: nextstep.ExplainDevice.On(string(d.ID))}}
 			k := l.faultKey(faulty)
-			if _, open := l.View.Incident(k); !open && rule.reportedAlready(d) {
+			offline := d.Use.Kind == workload.Unknown
+			if _, open := l.View.Incident(k); !open && (offline || rule.reportedAlready(d)) {
 				continue
 			}
 			faulty.text, faulty.next = rule.describe(d, l.sampleOf(*d))
+			if offline { // Ending the incident would tell people that the device has recovered.
+				faulty.text, faulty.next = "Its node went offline before this had ended", "bring the node back, or check the device"
+			}
 			if groups[k] == nil {
 				keys = append(keys, k)
 			}
@@ -61,9 +65,21 @@ func (l *list) findSymptoms() {
 	for _, k := range keys {
 		i := l.incidentOf(k, groups[k], nil)
 		i.Cost, i.Since = Unpriced, 0 // A hashrate that is lost has its own incident.
+		i.Unconfirmed = groups[k][0].Use.Kind == workload.Unknown
 		l.add(i)
 	}
 }
+
+// presentSymptoms returns the heat and the stopped fan that a device shows now, or its lasting ones if the leader has no reading.
+func presentSymptoms(d *state.Device, s workload.Sample) workload.Symptoms {
+	if s.HeatLimits.Core == 0 || s.MilliC <= 0 {
+		return d.Symptoms | s.Symptoms
+	}
+	return d.Symptoms&workload.SymptomRejectedShares | s.Symptoms
+}
+
+// endsSoon is the next step for a symptom that has gone, as its incident stays open until that has lasted.
+const endsSoon = "nothing, if it stays so: the incident then ends by itself"
 
 // reportedAlready reports whether another incident has the symptom's cause.
 func (r symptomRule) reportedAlready(d *state.Device) bool {
@@ -77,6 +93,9 @@ func hasFault(d *state.Device, codes ...string) bool {
 }
 
 func describeHeat(d *state.Device, s workload.Sample) (text, next string) {
+	if !presentSymptoms(d, s).Has(workload.SymptomsOfHeat) {
+		return withDetail("It was hot, and is below its limit again", coolingText(d, s)), endsSoon
+	}
 	text = "It is hot"
 	if !d.Symptoms.Has(workload.SymptomHotCore) {
 		text = "Its memory is hot"
@@ -89,6 +108,10 @@ func describeHeat(d *state.Device, s workload.Sample) (text, next string) {
 }
 
 func describeStoppedFan(d *state.Device, s workload.Sample) (text, next string) {
+	turns := s.FanRPM > 0 || (s.Vitals != nil && s.Vitals.FanPercent > 0)
+	if turns && !presentSymptoms(d, s).Has(workload.SymptomFanStopped) {
+		return withDetail("A fan had stopped, and turns again", coolingText(d, s)), endsSoon
+	}
 	return withDetail("A fan has stopped", coolingText(d, s)), "park it, then check the fan and its cable"
 }
 
@@ -143,6 +166,9 @@ func heatSummary(d *state.Device, s workload.Sample) string {
 	what, milliC := "hot", s.MilliC
 	if !d.Symptoms.Has(workload.SymptomHotCore) {
 		what, milliC = "memory hot", cmp.Or(s.Vitals, &workload.Vitals{}).MemoryMilliC
+	}
+	if !presentSymptoms(d, s).Has(workload.SymptomsOfHeat) {
+		what = "cooling down"
 	}
 	if milliC <= 0 {
 		return what

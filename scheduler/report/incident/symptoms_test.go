@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func hotSample(state.Device) workload.Sample {
-	return workload.Sample{MilliC: 91_600, Accepted: 180, Rejected: 20, Vitals: &workload.Vitals{FanPercent: 100, MemoryMilliC: 104_000},
+func hotSample(d state.Device) workload.Sample {
+	return workload.Sample{Symptoms: d.Symptoms, MilliC: 91_600, Accepted: 180, Rejected: 20, Vitals: &workload.Vitals{FanPercent: 100, MemoryMilliC: 104_000},
 		HeatLimits: workload.HeatLimits{Core: 90_000, Memory: 95_000, Stop: 95_000}}
 }
 
@@ -34,6 +34,43 @@ func TestEachSymptomIsAnIncidentWithItsFigures(t *testing.T) {
 		}
 		got := []string{found[0].Key, found[0].Text, Troubles(f)[d.ID].Summary, strings.Join(OutOfRange(d, hotSample(*d), "", ""), " ")}
 		expect.Equal(t, "key, text, summary and figures", got, want)
+	}
+}
+
+func TestASymptomThatHasGoneReadsSo(t *testing.T) {
+	cool := func(state.Device) workload.Sample {
+		return workload.Sample{MilliC: 60_000, Vitals: &workload.Vitals{FanPercent: 55}, HeatLimits: workload.HeatLimits{Core: 90_000}}
+	}
+	for symptom, want := range map[workload.Symptoms]string{
+		workload.SymptomHotCore:    "It was hot, and is below its limit again: 60 °C (limit 90 °C), fan 55 %",
+		workload.SymptomFanStopped: "A fan had stopped, and turns again: 60 °C (limit 90 °C), fan 55 %",
+	} {
+		f := world(t)
+		f.Sample = cool
+		edit(f, func(d *state.Device) { d.Symptoms = symptom }, 2)
+		d := f.View.Devices.Ref("n1/2")
+		expect.Equal(t, "the text", List(withSuspects(f))[0].Text, want)
+		expect.Equal(t, "figures out of range", OutOfRange(d, cool(*d), "", ""), nil)
+	}
+}
+
+func TestHeatDoesNotEndWhenItsNodeGoesOffline(t *testing.T) {
+	for logged, want := range map[string]string{"hot/n1": "not-heard/n1 hot/n1", "other": "not-heard/n1"} {
+		f := world(t)
+		node := f.View.Nodes.At("n1")
+		node.Silent = true
+		f.View.Nodes.Put("n1", node)
+		edit(f, func(d *state.Device) {
+			d.Symptoms, d.Use = workload.SymptomHotCore, workload.Use{Kind: workload.Unknown}
+		}, 0)
+		f.View.Incidents = []state.Incident{{Key: logged}}
+		f = withSuspects(f)
+		var keys []string
+		for _, i := range List(f) {
+			keys = append(keys, i.Key)
+		}
+		expect.Equal(t, "incidents", strings.Join(keys, " "), want)
+		expect.Equal(t, "the device's trouble", Troubles(f)["n1/0"].Summary, "offline")
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -69,6 +70,8 @@ func (l *list) summary(i *Incident, d *state.Device) string {
 		return heatSummary(d, l.sampleOf(*d))
 	case failed != nil && (i.Kind == CrashLoop || i.Kind == LoginRefused || i.Kind == RefusesOrders):
 		return FailureText(*d, failed)
+	case i.Kind == PoolDown && slices.ContainsFunc(d.Avoids, func(a market.Avoid) bool { return retries(d, a) }):
+		return "tries its pool again after an outage"
 	case kindSummaries[i.Kind] != "":
 		return kindSummaries[i.Kind]
 	case i.Kind == Payout && d.Payees.FirstWrong() >= 0:

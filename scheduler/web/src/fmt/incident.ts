@@ -8,6 +8,9 @@ export interface IncidentSearch { show?: (typeof shows)[number]; kind?: string }
 /** onlyFaults leaves out the ordinary work of others, which the list of devices shows. */
 export const onlyFaults = (r: ListIncidentsResponse): ListIncidentsResponse => ({ ...r, incidents: r.incidents.filter((i) => i.severity !== 'info') });
 
+/** labelOf is an incident's kind for people. A machine that does not answer is offline, whatever it was told. */
+export const labelOf = (i: Incident): string => (i.kind === 'does-not-obey' && i.key.includes('/no-answer') ? 'offline' : word(i.kind));
+
 /** word is a kind as people read it: crash loop. A node that is not heard is offline. */
 export const word = (kind: string): string => (kind === 'not-heard' ? 'offline' : kind.replaceAll('-', ' '));
 

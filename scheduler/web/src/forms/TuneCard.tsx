@@ -21,7 +21,7 @@ function cardForm(g: Gpu): Form {
     subject: () => `the settings of ${g.id}`,
     read: (c, id) => ({ ...tuning.read(c, id), model: g.model, device: g.id }),
     fields: (c, id, values) => tuning.fields(c, id, values).filter((f) => f.id === 'powerCap' || f.id === 'fan')
-      .map((f) => (f.id === 'powerCap' ? { ...f, hint: `${limit}${draw}A lower limit makes it cooler and slower.` } : f)),
+      .map((f) => (f.id === 'powerCap' ? { ...f, hint: limit + draw + (id ? 'To give the card its own settings back, press “Remove…”.' : 'A lower limit makes it cooler and slower.') } : f)),
   };
 }
 
@@ -37,7 +37,7 @@ export function TuneCard({ of: g }: { of: Gpu }) {
   const item = context && tuning.items(context).find((i) => i.id === `${g.model}, ${g.id}`);
   return (
     <Layer title={`Power limit and fan of ${g.id}`}>
-      {context ? <FormCard key={item?.id} form={cardForm(g)} context={context} item={item} onDone={close} /> : <Pending error={list.error} />}
+      {context ? <FormCard form={cardForm(g)} context={context} item={item} onDone={close} /> : <Pending error={list.error} />}
     </Layer>
   );
 }

@@ -17,7 +17,7 @@ export function valuesOf(r: Receiver | undefined): Values {
   const [, host = '', port = '587'] = /^(.*):(\d+)$/.exec(r?.server ?? '') ?? [];
   return {
     kind: r?.kind || 'telegram', secret: '', about: (r?.about.length ? r.about : ['critical', 'orders', 'warning']).join(' '),
-    every: String((r?.every_ms || 5 * minute) / minute),
+    every: String((r?.every_ms || minute) / minute),
     chat: r?.chat ?? '', chat_title: r?.chat_title ?? '', topic: r?.topic ? String(r.topic) : '', api: r?.api ?? '', format: r?.format ?? '',
     to: r?.to.join(', ') ?? '', from: r?.from ?? '', server: host, port, user: r?.user ?? '', hello: r?.hello ?? '',
   };

@@ -29,6 +29,7 @@ export function Health({ of: g }: { of: Gpu }) {
           {steps.length ? <div className="controls">{steps.map((s) => <StepControl key={s.command} step={s} />)}</div> : null}
         </div>
       ) : null}
+      {g.failure.text && !g.trouble ? <p className="card note">{g.failure.text}.</p> : null}
       <dl className="health card" aria-label="Health">
         {readingNames.map((name) => (
           <div key={name} className={name}>

@@ -1,6 +1,6 @@
 import { Link } from '@tanstack/react-router';
 import type { Incident } from '../api/types';
-import { word } from '../fmt/incident';
+import { labelOf } from '../fmt/incident';
 import { placeText } from '../fmt/node';
 import { smallRate } from '../fmt/rate';
 import { span } from '../fmt/time';
@@ -31,7 +31,7 @@ function Row({ i, now }: { i: Incident; now: number }) {
   const cost = i.cost_micro_per_hour;
   return (
     <tr>
-      <td><State>{word(i.kind)}</State></td>
+      <td><State>{labelOf(i)}</State></td>
       <td className="what">
         <IncidentWhat of={i} />
         {i.node && i.what !== i.node

@@ -2,7 +2,7 @@ import type { ReactNode } from 'react';
 import { Link } from '@tanstack/react-router';
 import { useIncidents, useProposals } from '../api/queries';
 import type { Incident } from '../api/types';
-import { sorts, word } from '../fmt/incident';
+import { labelOf, sorts } from '../fmt/incident';
 import { count } from '../fmt/number';
 import { smallRate } from '../fmt/rate';
 import { State } from './bits';
@@ -30,10 +30,10 @@ export function Needs({ list, elsewhere, children }: { list: Incident[] | undefi
         {list?.length === 0 ? <li><Well asks="incidents" last={elsewhere ? 'no incident here' : 'no incident'}>{elsewhere ? 'This place has no incident.' : 'Nothing is broken. Every node answers, and every cap and target is met.'}</Well></li> : null}
         {kinds.slice(0, shownKinds).map(({ kind, first, count: n }) => (
           <li key={kind} className={kinds.length > 1 ? 'brief' : undefined} title={first.text}>
-            <State>{word(kind)}</State> <IncidentWhat of={first} />{n > 1 ? <> <Link className="lnk" to="/incidents" search={{ kind }}>and {n - 1} more</Link></> : null} {first.text}
+            <State>{labelOf(first)}</State> <IncidentWhat of={first} />{n > 1 ? <> <Link className="lnk" to="/incidents" search={{ kind }}>and {n - 1} more</Link></> : null} {first.text}
           </li>
         ))}
-        {kinds.length > shownKinds ? <li>Also: {kinds.slice(shownKinds).map((k) => word(k.kind)).join(', ')}.</li> : null}
+        {kinds.length > shownKinds ? <li>Also: {kinds.slice(shownKinds).map((k) => labelOf(k.first)).join(', ')}.</li> : null}
         {elsewhere ? <li><Link className="lnk" to="/incidents" search={{ scope: undefined }}>Other places have {count(elsewhere)}.</Link></li> : null}
         {approvals ? <li><Link className="lnk" to="/changes">{count(approvals)} {approvals === 1 ? 'change waits' : 'changes wait'} for your approval.</Link></li> : null}
       </ul>
