@@ -97,7 +97,7 @@ function Fresh({ s, link }: { s: Status; link: LiveLink | 'lost' }) {
   const details = useDetails();
   const oldest = s.quotes.length ? Math.max(...s.quotes.map((q) => q.age_ms)) : -1;
   return (
-    <span className={word ? 'fresh' : 'fresh calm'} title={link === 'live' ? 'The dashboard is live' : 'The dashboard asks every 2 s'}>
+    <span className={word || s.sim || details ? 'fresh' : 'fresh calm'} title={link === 'live' ? 'The dashboard is live' : 'The dashboard asks every 2 s'}>
       <span className={'dot' + (word ? ' late' : '')} aria-hidden="true" />
       {word ? <span className="late-word" role="status">{word}</span> : null}
       {s.sim ? <span className="badge line" title="Some devices are simulated: their rate and money are modelled">simulated</span> : null}

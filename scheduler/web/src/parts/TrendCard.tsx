@@ -40,7 +40,7 @@ export function TrendCard({ of, zone }: { of: Partial<GetTrendRequest>; zone: st
     <Card title="Trends" sub={sub} asks="trend" grid={shown.length ? grid : undefined} file="sluice-trend">
       {error ? <div className="pad"><Fail error={error} /></div> : null}
       {trend || error ? null : <Loading />}
-      {trend && !shown.length ? <p className="note">The server has no measurement from the last day. The charts begin within five minutes after the first.</p> : null}
+      {trend && !shown.length ? <p className="note">The server has no measurement from the last day.</p> : null}
       <div className="trends">{trend && shown.map((panel) => <Chart key={panel.title} trend={trend} panel={panel} zone={zone} />)}</div>
     </Card>
   );
