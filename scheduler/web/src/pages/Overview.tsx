@@ -1,4 +1,4 @@
-import { useCallback, useMemo, useState } from 'react';
+import { type ReactNode, useCallback, useMemo, useState } from 'react';
 import { Link, useSearch } from '@tanstack/react-router';
 import { useCaller, useDevices, useFleet, useIncidents, useMoney, useNodes, usePast, usePlaceMoney, usePower, useStatus } from '../api/queries';
 import { type FleetRow, PlaceMoney, type Status } from '../api/types';
@@ -30,7 +30,7 @@ import { Tree } from '../parts/Tree';
 import { seen } from '../theme/slots';
 
 /** Overview draws its first picture from the status and the counts by rack. It asks for everything larger after that. */
-export function Overview() {
+export function Overview(): ReactNode {
   const scope = useView().scope ?? '';
   const go = useGo<View>();
   const look = useCallback((path: string) => go({ scope: path || undefined }), [go]);

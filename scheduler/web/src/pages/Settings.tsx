@@ -29,7 +29,7 @@ const forms = [price, night, cap, ban, pool, coin, tuning, tenant, customer, per
 const alerts = { name: 'alerts', title: 'Alerts' };
 
 /** Settings has a form for each daily change, beside the list of what exists. */
-export function Settings() {
+export function Settings(): ReactNode {
   const search = useSearch({ from: '/settings' });
   return search.form === alerts.name ? <div className="main"><Topics current={alerts.name} /><Alerts /></div> : <PolicyForms />;
 }
