@@ -14,10 +14,11 @@ export const hasToken = (): boolean => /(?:^#|&)(?:token|link)=./.test(location.
 export async function takeToken(): Promise<void> {
   if (!hasToken()) return;
   const fragment = new URLSearchParams(location.hash.slice(1));
-  history.replaceState(history.state, '', location.pathname + location.search);
+  const remember = location.search === '?remember'; // A login link of Settings has this query.
+  history.replaceState(history.state, '', location.pathname + (remember ? '' : location.search));
   const link = fragment.get('link');
   if (link) await redeem(link);
-  else setToken(fragment.get('token') ?? '', fragment.has('remember'));
+  else setToken(fragment.get('token') ?? '', remember);
 }
 
 const post = (path: string, bearer: string) => fetch(new URL(path, document.baseURI), { method: 'POST', headers: { Authorization: 'Bearer ' + bearer } });

@@ -27,7 +27,7 @@ export function LoginLink({ name, role, tenant, caller }: { name: string; role: 
         {issue.error ? <Fail error={issue.error} /> : null}
         {issue.data ? (
           <>
-            <Command>{`${document.baseURI}#token=${encodeURIComponent(issue.data.token)}&remember`}</Command>
+            <Command>{`${document.baseURI}?remember#token=${encodeURIComponent(issue.data.token)}`}</Command>
             <p role="status">Send it as you would a password. Sluice shows it only once.</p>
           </>
         ) : <div className="actions"><Button loading={issue.isPending} onClick={() => issue.mutate()}>Make a login link</Button></div>}
