@@ -60,9 +60,6 @@ func (c *client) matters() [][]state.Command {
 		last := len(all) - 1
 		all[last] = slices.DeleteFunc(all[last], func(c state.Command) bool { return c.Adopt != nil })
 	}
-	if v.Has(state.FeatureSignInLinks) {
-		all[0] = append(all[0], linkOpenedTwice(id, w.wall())...)
-	}
 	if v.Has(state.FeatureEmbeddedMembers) {
 		all = append(all, []state.Command{{Etcd: &state.EtcdFounded{Server: "s1"}}})
 	}
@@ -87,16 +84,6 @@ func (c *client) matters() [][]state.Command {
 		}
 	}
 	return all
-}
-
-// linkOpenedTwice returns the issue of a sign-in link, and its use by two browsers.
-func linkOpenedTwice(id string, now workload.Instant) []state.Command {
-	link := state.BearerIssued{ID: id + "link", Hash: "h", Name: "ann", Roles: []string{"admin"}, Expires: now.Add(time.Hour), Link: true}
-	commands := []state.Command{{Bearer: &link}}
-	for _, browser := range []string{"phone", "laptop"} {
-		commands = append(commands, state.Command{Bearer: &state.BearerIssued{ID: id + browser, Hash: "h", Name: "ann", Roles: link.Roles, FromLink: link.ID}})
-	}
-	return commands
 }
 
 // checkLinks holds ruleLinks after a browser has tried a link.
