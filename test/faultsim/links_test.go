@@ -16,7 +16,7 @@ func TestALinkStaysUsedUnderANewLeader(t *testing.T) {
 	link := state.BearerIssued{ID: "link", Hash: "h", Name: "ann", Roles: []string{"admin"}, Expires: s.wall().Add(time.Hour), Link: true}
 	s.commit(state.Command{Bearer: &link})
 	for _, browser := range []string{"phone", "laptop"} {
-		s.commit(state.Command{Bearer: &state.BearerIssued{ID: browser, Hash: "h", Name: "ann", Roles: link.Roles, FromLink: link.ID}})
+		s.try(state.Command{Bearer: &state.BearerIssued{ID: browser, Hash: "h", Name: "ann", Roles: link.Roles, FromLink: link.ID}})
 		s.lose()
 		s.replace()
 		s.playFor(30 * time.Second)
