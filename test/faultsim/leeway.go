@@ -80,6 +80,9 @@ func (s second) pay() band {
 	b := exactly(s.tape[s.at].pay)
 	for _, then := range s.window(reportLag) {
 		b = b.including(then.pay)
+		if then.cutPay > 0 {
+			b = b.including(then.cutPay)
+		}
 		if then.away {
 			b = b.including(then.gracePay) // A node's report does not tell a grace from the run.
 		}

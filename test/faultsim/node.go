@@ -188,6 +188,7 @@ func (n *node) kill() {
 
 // crash takes the power away.
 func (n *node) crash() {
+	n.w.recordPowerLoss(n)
 	n.kill()
 	n.shuttingDown = false
 	n.off, n.skew, n.work = true, n.kept, worklog.Log{}

@@ -19,6 +19,7 @@ type moment struct {
 	// kW is the draw at the meter, hashes the rate after fees, and pay a job's USD an hour.
 	kW, hashes, pay float64
 	gracePay        float64 // A stopping job would pay this.
+	cutPay          float64 // A job paid this when its node lost power, before the next moment.
 	coin            workload.CoinName
 	// warm is what its miner does after the warm-up.
 	warm mode
@@ -69,6 +70,15 @@ func (w *world) recordReturn(id workload.NodeID) {
 	for m, tape := range w.counted.tapes.machines { // Each has its own tape, so the order does not matter.
 		if m.device.ID.Node() == id && m.record().Use.Kind == workload.Unknown {
 			tape[len(tape)-1].away = true
+		}
+	}
+}
+
+// recordPowerLoss notes the jobs that a node runs as it loses power. Such a run may lie wholly between two moments.
+func (w *world) recordPowerLoss(n *node) {
+	for _, m := range n.machines {
+		if tape := w.counted.tapes.machines[m]; len(tape) > 0 && m.trains() {
+			tape[len(tape)-1].cutPay = m.moment().pay
 		}
 	}
 }
