@@ -1,5 +1,7 @@
 package workload
 
+import "slices"
+
 // Profile names a set of isolation for workloads. Policy chooses it: the Miner
 // document for miners, the Tenant for jobs; a job may ask for a tighter one.
 type Profile string
@@ -24,19 +26,9 @@ func Profiles() []Profile {
 // Tighter returns the tighter of a tenant's profile p and its job's profile q; the empty one does not count.
 // Strict and sealed each allow something that the other denies, so between them the tenant's holds.
 func (p Profile) Tighter(q Profile) Profile {
-	if p == ProfileSealed {
+	ranks := Profiles()
+	if p == ProfileSealed || slices.Index(ranks, q) <= slices.Index(ranks, p) {
 		return p
 	}
-	rank := func(p Profile) int {
-		for i, known := range Profiles() {
-			if p == known {
-				return i
-			}
-		}
-		return -1
-	}
-	if rank(q) > rank(p) {
-		return q
-	}
-	return p
+	return q
 }

@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -61,18 +60,11 @@ func (r *request) checkSecrets() error {
 
 // checkReachable refuses to serve from a job that has no network.
 func (r *request) checkReachable() error {
-	if !r.checksRun() || r.Spec.Serving() == nil {
-		return nil
-	}
-	profile := r.Spec.Run.Isolation
-	if t := r.policy.Tenant(r.Spec.Tenant); t != nil {
-		profile = cmp.Or(t.Isolation, workload.ProfileTraining).Tighter(profile)
-	}
-	if profile != workload.ProfileSealed {
+	if !r.checksRun() || r.Spec.Serving() == nil || r.policy.Isolation(r.Spec) != workload.ProfileSealed {
 		return nil
 	}
 	return workload.FieldErrorf(workload.Invalid, "run.isolation", "is sealed (no network) in the job or its Tenant, so no request would reach a replica").
-		Hint("use the profile training or strict")
+		Hint("use the profile training or strict; if the Tenant is sealed, ask an admin to change its isolation")
 }
 
 // checkFits refuses a gang that could never start. The state refuses any new gang for a running job.

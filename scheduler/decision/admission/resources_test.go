@@ -47,6 +47,7 @@ func TestAJobMustBeAbleToRun(t *testing.T) {
 		"a service":                       {"", []step{serves}},
 		"a sealed job":                    {"", []step{tenant("vault")}},
 		"a sealed service":                {"is sealed", []step{tenant("vault"), serves}},
+		"one that asks for strict":        {"is sealed", []step{tenant("vault"), runs(workload.Run{Isolation: workload.ProfileStrict}), serves}},
 		"its kept replicas":               {"", []step{tenant("vault"), serves, keepsReplicas}},
 		"too many GPUs":                   {"gang.gpus", []step{gpus(3)}},
 		"a loan of nodes that join later": {"", []step{gpus(3), replica(workload.Replica{Lend: &workload.Lend{}})}},

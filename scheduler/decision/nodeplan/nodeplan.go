@@ -140,7 +140,7 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 		a.Lease, a.StopGrace = v.Lease(spec), spec.Checkpoint.Grace
 		a.Train = &workload.TrainOrder{Job: j.ID, Attempt: at.Number, Spec: spec, Rank: d.Assigned.Rank, World: len(at.Devices),
 			Devices: at.Devices, Master: v.Nodes.At(at.Devices[0].Node()).Address, Watts: trainingWatts(v, d), PowerCap: d.Work.PowerCap, Key: j.Key,
-			Isolation: isolation(v.Policy, spec)}
+			Isolation: v.Policy.Isolation(spec)}
 		a.Train.Course = course(v, j, at, d.Assigned.Rank)
 		applyLimits(v, a.Train, d.Node)
 		if u, ok := v.Policy.Tenant(spec.Tenant).User(spec.Run.User); ok {
@@ -152,18 +152,6 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 		}
 	}
 	return a
-}
-
-// isolation is the tenant's, unless the job asks for a tighter one.
-func isolation(set *config.Set, spec workload.Spec) workload.Profile {
-	var tenant workload.Profile
-	if t := set.Tenant(spec.Tenant); t != nil {
-		tenant = t.Isolation
-	}
-	if tenant == "" {
-		tenant = workload.ProfileTraining
-	}
-	return tenant.Tighter(spec.Run.Isolation)
 }
 
 func trainingWatts(v *state.View, d state.Device) workload.BoardWatts {

@@ -206,6 +206,15 @@ func (s *Set) Tenant(name workload.TenantName) *Tenant {
 	return s.findWritten(Key{KindTenant, string(name)}).Tenant
 }
 
+// Isolation returns the profile that a job runs under: its tenant's, unless the job asks for a tighter one.
+func (s *Set) Isolation(job workload.Spec) workload.Profile {
+	profile := workload.ProfileTraining
+	if t := s.Tenant(job.Tenant); t != nil && t.Isolation != "" {
+		profile = t.Isolation
+	}
+	return profile.Tighter(job.Run.Isolation)
+}
+
 // ClusterName is the name of the one Cluster document.
 const ClusterName = "default"
 
