@@ -134,8 +134,7 @@ func search(ctx context.Context, question string) ([]result, error) {
 		return nil, err
 	}
 	defer conn.Close()
-	// The driver discards a connection whose query was interrupted, and the index would go with it.
-	return findResults(context.WithoutCancel(ctx), conn, query)
+	return findResults(ctx, conn, query)
 }
 
 func findResults(ctx context.Context, conn *sql.Conn, query string) ([]result, error) {

@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
+	"time"
 
 	"github.com/sluice-project/sluice/docs"
 	"github.com/sluice-project/sluice/test/expect"
@@ -113,15 +113,14 @@ func TestWordsPastTheLimitAreIgnored(t *testing.T) {
 	expect.Equal(t, "the query", queryOf(first+"wallet"), queryOf(first))
 }
 
+// The index lives in one connection, which must survive a query that is interrupted at any point.
 func TestReadersWhoGiveUpLeaveTheIndexWhole(t *testing.T) {
 	want := firstPages(t, "job", 1)
-	var readers sync.WaitGroup
-	for range 20 {
-		ctx, cancel := context.WithCancel(t.Context())
-		readers.Go(func() { _, _ = search(ctx, "job node device server") }) // It may fail or not.
-		readers.Go(cancel)
+	for patience := 50 * time.Microsecond; patience < 100*time.Millisecond; patience += patience / 2 {
+		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		_, _ = search(ctx, "job node device server") // It may fail or not.
+		cancel()
 	}
-	readers.Wait()
 	expect.Equal(t, "the first page", firstPages(t, "job", 1), want)
 }
 
