@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -76,7 +75,7 @@ func TestMetricsAreWellFormed(t *testing.T) {
 	}
 }
 
-// TestAlerts plays each fault to the rules, and follows each alert to the page that it names.
+// TestAlerts plays each fault to the rules. TestLinksResolve follows the links to their runbooks.
 func TestAlerts(t *testing.T) {
 	t.Parallel()
 	rules, err := os.ReadFile(monitoring + "alerts.yaml")
@@ -92,36 +91,11 @@ func TestAlerts(t *testing.T) {
 			t.Errorf("alerts_test.yaml does not show that %s rings", alert[1])
 		}
 	}
-	for _, page := range regexp.MustCompile(`runbook_url: \S+/docs/([\w./-]+)#?(\S*)`).FindAllStringSubmatch(string(rules), -1) {
-		text, err := os.ReadFile("../../docs/" + page[1])
-		if err != nil {
-			t.Error(err)
-			continue
-		}
-		if page[2] != "" && !slices.Contains(anchors(string(text)), page[2]) {
-			t.Errorf("%s has no section #%s", page[1], page[2])
-		}
-	}
 	cmd := exec.CommandContext(t.Context(), tool(t, "promtool"), "test", "rules", "alerts_test.yaml")
 	cmd.Dir = monitoring
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
-}
-
-var notInAnchors = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
-
-// anchors are the names of a page's sections in links.
-func anchors(page string) (out []string) {
-	for line := range strings.Lines(page) {
-		if kept, is := strings.CutPrefix(line, `<a id="`); is {
-			out = append(out, strings.TrimSuffix(kept, "\"></a>\n"))
-		}
-		if title := strings.TrimLeft(line, "#"); title != line {
-			out = append(out, strings.ReplaceAll(notInAnchors.ReplaceAllString(strings.ToLower(strings.TrimSpace(title)), ""), " ", "-"))
-		}
-	}
-	return out
 }
 
 type board struct {
