@@ -32,7 +32,8 @@ func agentCheckCommand(a *command.App) *cobra.Command {
 			"reads each GPU and checks that it is free. It runs NVML and a small CUDA program\n" +
 			"in a job's sandbox, and an all-reduce if PyTorch is installed. It lowers the\n" +
 			"power limit by a tenth, and restores it. Run it as root, like the agent. It\n" +
-			"needs no server, leaves busy GPUs alone, and exits with 1 if a check fails.",
+			"needs no server, and exits with 1 if a check fails. On a busy GPU, it runs no\n" +
+			"CUDA program and changes no power limit.",
 		Example: "  sudo sluice agent check --report gpus.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			report, err := checkGPUs(cmd.Context(), a, node, dir)
