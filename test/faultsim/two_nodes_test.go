@@ -52,6 +52,14 @@ func TestAJobLearnsThatItsNodesDifferInSize(t *testing.T) {
 	s.playUntilTrue("the job's start", func() bool { return len(s.state.Jobs.At(id).Attempts) > 0 })
 }
 
+func TestANodesASICsDoNotCountAsItsGPUs(t *testing.T) {
+	s, spec := newTwoNodeJob(t, 2)
+	s.addNode("rig", s.sites[0], "", append(g1.simulated().times(2), a1.simulated().times(2)...)...)
+	s.playFor(time.Minute)
+	s.submit(spec)
+	s.playUntilTrue("the job's start", func() bool { return len(s.state.Jobs.At(1).Attempts) > 0 })
+}
+
 func TestBothNodesOfAJobFetchItsDataAtOnce(t *testing.T) {
 	s, spec := newTwoNodeJob(t, 16, 8, 8)
 	s.bucket = &bucket{objects: map[workload.Tree]object{}}

@@ -167,13 +167,13 @@ func nodesWithAnyVersion(v *state.View, spec *workload.Spec) map[workload.NodeID
 }
 
 func countGPUs(v *state.View, n *state.Node, spec workload.Spec) host {
-	h := host{id: n.ID}
+	h, size := host{id: n.ID}, v.NodeSize(n.ID, workload.GPU)
 	for _, id := range n.Devices {
 		d := v.Devices.Ref(id)
 		if d.Kind == workload.ASIC || !d.Usable() || !state.Eligible(spec, *d) {
 			continue
 		}
-		h.group = hostGroup{n.Site, n.Hall, d.Model, len(n.Devices)}
+		h.group = hostGroup{n.Site, n.Hall, d.Model, size}
 		h.gpus++
 		if d.Assigned.Kind == workload.Training {
 			h.pays += d.Work.Rate

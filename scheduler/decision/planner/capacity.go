@@ -54,13 +54,14 @@ type zonePower struct {
 func CapacityOf(v *state.View, policy config.Effective) *Capacity {
 	c := &Capacity{view: v, policy: policy, zones: map[zoneKey]zonePower{}}
 	at := map[groupKey]int{}
+	var sizes nodeSizes
 	for _, id := range v.DeviceIDs() {
 		d := v.Devices.At(id)
 		c.add(d)
 		if !d.Trainable() {
 			continue
 		}
-		k := groupKeyOf(v, &d)
+		k := groupKeyOf(&d, sizes.of(v, &d))
 		i, ok := at[k]
 		if !ok {
 			i = len(c.groups)

@@ -72,9 +72,7 @@ func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *me
 	if len(d.Avoids) > 0 {
 		k.pools = d.AllPools(s.Policy.Set)
 	}
-	if n := s.View.Nodes.Ref(d.Node); n != nil {
-		k.nodeSize = len(n.Devices)
-	}
+	k.nodeSize = menus.sizes.of(s.View, d)
 	k.owner = d.Owner()
 	k.noMine, k.noTrain, _ = s.restriction(*d)
 	k.slow, k.occupied, k.filled = d.Slow(), s.View.UsedByGuest(d), d.Filled()

@@ -21,12 +21,30 @@ type groupKey struct {
 	noTrain, slow, occupied bool
 }
 
-func groupKeyOf(v *state.View, d *state.Device) groupKey {
-	k := groupKey{site: d.Site, hall: d.Hall, model: d.Model, devices: market.DeviceClassOf(d.Device), memory: d.Memory}
-	if n := v.Nodes.Ref(d.Node); n != nil {
-		k.nodeSize = len(n.Devices)
+func groupKeyOf(d *state.Device, nodeSize int) groupKey {
+	return groupKey{site: d.Site, hall: d.Hall, model: d.Model, devices: market.DeviceClassOf(d.Device), memory: d.Memory, nodeSize: nodeSize}
+}
+
+// nodeSizes keeps the last node's size for each kind of device, so that a pass over the fleet counts each node once.
+type nodeSizes struct {
+	node   workload.NodeID
+	byKind map[workload.DeviceKind]int
+}
+
+func (s *nodeSizes) of(v *state.View, d *state.Device) int {
+	if s.byKind == nil {
+		s.byKind = map[workload.DeviceKind]int{}
 	}
-	return k
+	if s.node != d.Node {
+		s.node = d.Node
+		clear(s.byKind)
+	}
+	size, known := s.byKind[d.Kind]
+	if !known {
+		size = v.NodeSize(d.Node, d.Kind)
+		s.byKind[d.Kind] = size
+	}
+	return size
 }
 
 // placementGroup is a set of classes that suit the same jobs. Both lists ascend.
@@ -40,7 +58,7 @@ func (l *layout) addGroups(v *state.View) {
 	numbers := map[groupKey]int{}
 	for ci := range l.cohorts {
 		c := &l.cohorts[ci]
-		key := groupKeyOf(v, v.Devices.Ref(l.devices[c.devices[0]]))
+		key := groupKeyOf(v.Devices.Ref(l.devices[c.devices[0]]), c.key.nodeSize)
 		key.noTrain, key.slow, key.occupied = c.key.noTrain, c.key.slow, c.key.occupied
 		c.group = numberOf(numbers, key) - 1
 		if c.group == len(l.groups) {

@@ -31,6 +31,7 @@ type menus struct {
 	known  map[menuKey]*menu
 	priced map[*menu]bool
 	last   *menu // Neighbours are mostly alike.
+	sizes  nodeSizes
 	// compared is the last answer of remeasured for a device without figures of its own.
 	compared struct {
 		orderKey
