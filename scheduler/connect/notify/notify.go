@@ -47,6 +47,8 @@ type Notice struct {
 	Again bool     `json:"again,omitempty"` // It was reported before, and nobody has acknowledged it.
 	Owner string   `json:"owner,omitempty"` // Owner owns the idle job.
 	At    int64    `json:"at_ms"`           // At is wall time.
+
+	Devices []workload.DeviceID `json:"-"` // The outbox repeats a notice that gains devices.
 }
 
 // Message is what one route gets at once, the most pressing first.

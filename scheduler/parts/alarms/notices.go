@@ -140,7 +140,8 @@ func (s *Service) activeNotices(ctx context.Context, v *state.View) (out []notif
 }
 
 func incidentNotice(i incident.Incident) notify.Notice {
-	n := notify.Notice{Key: "incident/" + i.Key, About: notify.Warning, Title: i.What + ": " + string(i.Kind), Text: i.Text, Next: i.Next, By: i.Log.Owner}
+	n := notify.Notice{Key: "incident/" + i.Key, About: notify.Warning, Title: i.What + ": " + string(i.Kind), Text: i.Text, Next: i.Next, By: i.Log.Owner,
+		Devices: i.Devices}
 	if i.Severity() == incident.SeverityCritical {
 		n.About = notify.Critical
 	}
@@ -191,7 +192,7 @@ func orderNotice(d config.Document, now workload.Instant) (notify.Notice, bool) 
 
 func jobNotice(j state.Job, wall workload.Instant) notify.Notice {
 	title := fmt.Sprintf("job %d, %s of %s, %s", j.ID, j.Spec.Name, j.Spec.Tenant, j.Phase)
-	if j.Phase == workload.Failed {
+	if j.Phase == workload.Failed && j.ExitCode != 0 {
 		title += fmt.Sprintf(" with exit code %d", j.ExitCode)
 	}
 	return notify.Notice{ID: fmt.Sprintf("job/%d@%d", j.ID, j.Ended), Key: fmt.Sprintf("job/%d", j.ID), About: notify.Jobs, Title: title, Next: fmt.Sprintf("sluice job show %d", j.ID), At: int64(wall)}

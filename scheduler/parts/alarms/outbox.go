@@ -26,6 +26,8 @@ const (
 	criticalInterval = 30 * time.Second
 	// remindEvery is how often a critical alert is repeated while nobody has taken it.
 	remindEvery = time.Hour
+	// growthInterval is the least time before an alert is repeated because further devices have joined it.
+	growthInterval = 5 * time.Minute
 	// forgetAfter bounds how long a resolved alert waits for a failing route.
 	forgetAfter = 7 * 24 * time.Hour
 	// firstRetry is doubled with each failure, up to lastRetry. Something critical does not wait longer.
@@ -45,6 +47,7 @@ type outbox struct {
 	owners    *notify.Route               // See syncOwners.
 	now       map[string]notify.Notice    // It holds the notices of the last poll.
 	gone      map[string]workload.Instant // It says since when each alert is absent.
+	named     namedDevices
 }
 
 // receiver is the state of a route that only this server holds.
@@ -72,7 +75,7 @@ type delivery struct {
 
 // newOutbox continues the outbox of the log. It has no receiver before configure.
 func newOutbox(v *state.View) *outbox {
-	o := &outbox{Outbox: state.Outbox{Matters: map[string]state.Alert{}, Routes: map[string]state.Route{}}}
+	o := &outbox{Outbox: state.Outbox{Matters: map[string]state.Alert{}, Routes: map[string]state.Route{}}, named: namedDevices{}}
 	maps.Copy(o.Matters, v.Outbox.Matters)
 	maps.Copy(o.Routes, v.Outbox.Routes)
 	return o
@@ -140,16 +143,20 @@ func (o *outbox) observe(standing []notify.Notice, wall workload.Instant) {
 		if !slices.ContainsFunc(o.receivers, func(d *receiver) bool { return d.subscribes(n.Key, n.About) }) {
 			continue
 		}
-		was, title := m.Stand, clip(n.Title)
+		was, title, grown := m.Stand, clip(n.Title), o.named.lacks(n)
 		switch {
 		case !known || was.Over || (critical && !wasCritical) || (n.About == notify.Orders && title != m.Title):
+			delete(o.named, n.Key)
 			m.Stand = state.AlertStatus{Began: max(wall, was.Began+1), By: n.By}
 		case n.By != "":
 			m.Stand.By = n.By
-		case critical && wall.Sub(m.Changed) >= remindEvery:
+		case critical && wall.Sub(m.Changed) >= remindEvery, grown && wall.Sub(m.Changed) >= growthInterval:
 			m.Stand.By, m.Stand.Again = "", was.Again+1
 		}
-		if m.Stand != was { // texts hold figures that change at every look
+		if m.Stand != was || o.named[n.Key] == nil || !m.Ripe {
+			o.named.add(n)
+		}
+		if m.Stand != was || (grown && !m.Ripe) { // texts hold figures that change at every look
 			m.About, m.Title, m.Text, m.Next, m.Changed = string(n.About), title, clip(n.Text), clip(n.Next), wall
 		}
 		m.Ripe = m.Ripe || wall.Sub(m.Stand.Began) >= groupWait
@@ -168,6 +175,7 @@ func (o *outbox) observe(standing []notify.Notice, wall workload.Instant) {
 		owed := slices.ContainsFunc(o.receivers, func(d *receiver) bool { return d.busy || d.isPending(key, m) })
 		if m.Stand.Over && (!m.Ripe || !owed || wall.Sub(m.Changed) >= forgetAfter) {
 			delete(o.Matters, key)
+			delete(o.named, key)
 		}
 	}
 	o.gone = gone
