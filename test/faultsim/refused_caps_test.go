@@ -2,10 +2,12 @@ package faultsim
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -46,4 +48,30 @@ func TestAGPUThatRefusesItsCapMinesOnAndCountsInFull(t *testing.T) {
 	h.playFor(time.Hour)
 	h.wantAllAtWork("after the next try", incident.Degraded)
 	expect.Equal(t, "the refusals after an hour", *refusals, 2)
+}
+
+func TestAReleaseTriesRefusedClocksAgain(t *testing.T) {
+	h := runningHall(t, twoASICs(false))
+	gpu := h.gpus.machines[0]
+	gpu.settings.ClocksSet(errors.New("it needs root"))
+	h.playFor(time.Minute)
+	h.wantAllAtWork("after the refusal", incident.Degraded)
+	withoutClocks := gpu.proc
+	h.do(state.Command{Release: &state.DeviceReleased{Device: gpu.device.ID}})
+	h.await("a new miner, whose start sets the clocks", 30*time.Second, func() bool { return gpu.proc != nil && gpu.proc != withoutClocks })
+	h.playFor(5 * time.Minute)
+	h.wantAllAtWork("after the release")
+}
+
+func TestAPoolsOutageHidesNoFaultOfTheCard(t *testing.T) {
+	h := runningHall(t, twoASICs(false))
+	h.gpus.machines[0].settings.ClocksSet(errors.New("it needs root"))
+	h.playFor(time.Minute)
+	h.set(&h.pools["kas"].dead, h.next(30*time.Minute))
+	for range 150 {
+		h.playFor(10 * time.Second)
+		if got := h.incidentKinds(); !slices.Contains(got, incident.Degraded) {
+			t.Fatalf("got the incidents %v, want %s among them", got, incident.Degraded)
+		}
+	}
 }

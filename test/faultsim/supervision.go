@@ -38,6 +38,7 @@ func (n *node) supervise(report nodeReport) []workload.Sample {
 		m.verdict = round.Samples[i].Verdict
 	}
 	for _, d := range round.Released {
+		n.machines[d.ID.Slot()].settings = health.Refusals{}
 		if f := n.machines[d.ID.Slot()].firmware; f != nil {
 			f.lulled, f.steering = false, supervise.Steering{}
 		}

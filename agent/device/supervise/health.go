@@ -96,8 +96,11 @@ func (s *Supervisor) release(round *Round, w *watch, in *Input, now reconcile.No
 	delete(s.memory.Symptoms, w.uuid)
 	s.Dirty = true
 	s.stepInRound(round, in, health.Released{CanTest: in.CanTest}, now)
-	if (w.start.hashed || w.outside.Stop.Code != "") && w.previous.Hashrate <= 0 && w.previous.Shortfall.Missing > 0 {
+	switch {
+	case (w.start.hashed || w.outside.Stop.Code != "") && w.previous.Hashrate <= 0 && w.previous.Shortfall.Missing > 0:
 		round.Events = append(round.Events, reconcile.Ailing{Run: w.run.ID, Note: "it delivered nothing, and a person has released it"})
+	case in.Device.Kind == workload.GPU && in.Outside.Failed.Code == workload.FaultPowerNotSet: // A GPU gets its clocks only when its miner starts.
+		round.Events = append(round.Events, reconcile.Ailing{Run: w.run.ID, Note: "it refused its settings, and a person has released it"})
 	}
 	round.Events = append(round.Events, reconcile.Released{Device: in.Device.ID})
 	round.Released = append(round.Released, in.Device)

@@ -35,7 +35,7 @@ func deliveryFault(d state.Device, f fault) fault {
 	entry := deliveryFaults[d.Code]
 	if d.Code == workload.FaultPowerNotSet && d.Kind == workload.GPU {
 		entry.text = "It has not taken its power cap or clocks"
-		entry.next = "check its DeviceProfile, and that the agent runs as root; Sluice tries a cap again in an hour, and clocks at the next start"
+		entry.next = "check its DeviceProfile, and that the agent runs as root; then release it to try again"
 	}
 	f.kind, f.code, f.cause, f.next = entry.kind, string(workload.CodeUnhealthy), d.Code, entry.next
 	f.text = entry.text + ": " + strings.Join(strings.Fields(d.Note), " ")

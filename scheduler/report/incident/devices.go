@@ -49,6 +49,9 @@ type fault struct {
 // should, as agents name it.
 const payoutCode = "payout"
 
+// hardwareFaults cannot come from a pool, so a pool's outage does not hide them.
+var hardwareFaults = []string{workload.FaultBoard, workload.FaultHot, workload.FaultFan, workload.FaultPowerNotSet}
+
 // These costs stand for the device's loss.
 const (
 	idle   workload.Rate = -2
@@ -120,7 +123,7 @@ func (l *list) fault(d state.Device) fault {
 		f.next, f.step = "find the change to the wallet, pool or miner; if the change was right, sign it; if nothing changed, replace the miner", nextstep.ListChanges.On("")
 	case ChangedByOthers(d) && d.Defies.Cause == "":
 		return outsideChange(d, f)
-	case blamesPool(d) && d.Usable() && d.Defies.Cause == "" && d.Code != workload.FaultBoard:
+	case blamesPool(d) && d.Usable() && d.Defies.Cause == "" && !slices.Contains(hardwareFaults, d.Code):
 		return fault{}
 	case d.NeedsAttention(l.Wall), l.missedItsOrder(d):
 		return l.failure(d)
@@ -141,6 +144,8 @@ func (l *list) fault(d state.Device) fault {
 		l.slow(d, &f)
 	case d.Health == workload.Degraded && l.degradedByPool(d):
 		return fault{}
+	case d.Health == workload.Degraded && (d.Code == workload.FaultRejected || d.Code == workload.FaultStale):
+		f.kind, f.next = Degraded, rejectsAdvice
 	case d.Health == workload.Degraded && !d.Local():
 		f.kind, f.next = Degraded, "park the device, then check it"
 	case d.Health == workload.Degraded:

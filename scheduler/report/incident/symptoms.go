@@ -49,10 +49,11 @@ func (l *list) findSymptoms() {
 			faulty := faultyDevice{d, fault{kind: rule.kind, code: rule.code, step: nextstep.ExplainDevice.On(string(d.ID))}}
 			k := l.faultKey(faulty)
 			offline := d.Use.Kind == workload.Unknown
-			if _, open := l.View.Incident(k); !open && (offline || rule.reportedAlready(d)) {
+			faulty.text, faulty.next = rule.describe(d, l.sampleOf(*d))
+			isOver := faulty.next == endsSoon // A symptom outlasts the graver fault that has reported it.
+			if _, open := l.View.Incident(k); !open && (offline || isOver || rule.reportedAlready(d)) {
 				continue
 			}
-			faulty.text, faulty.next = rule.describe(d, l.sampleOf(*d))
 			if offline { // Ending the incident would tell people that the device has recovered.
 				faulty.text, faulty.next = "Its node went offline before this had ended", "bring the node back, or check the device"
 			}
@@ -115,12 +116,14 @@ func describeStoppedFan(d *state.Device, s workload.Sample) (text, next string) 
 	return withDetail("A fan has stopped", coolingText(d, s)), "park it, then check the fan and its cable"
 }
 
+const rejectsAdvice = "reduce its overclock, check its network, or use a nearer endpoint of the pool"
+
 func describeRejects(_ *state.Device, s workload.Sample) (text, next string) {
 	text = fmt.Sprintf("The pool rejects more than %d %% of its shares", workload.MaxRejectedShares.Of(100, workload.Down))
 	if s.Accepted >= 0 && s.Rejected > 0 {
 		text += fmt.Sprintf(": %d of %d since its miner started", s.Rejected, s.Accepted+s.Rejected)
 	}
-	return text, "reduce its overclock, check its network, or use a nearer endpoint of the pool"
+	return text, rejectsAdvice
 }
 
 // coolingText lists a device's temperatures with their limits, and its fan. A new leader may have no sample yet.

@@ -49,6 +49,8 @@ func TestASymptomThatHasGoneReadsSo(t *testing.T) {
 		f.Sample = cool
 		edit(f, func(d *state.Device) { d.Symptoms = symptom }, 2)
 		d := f.View.Devices.Ref("n1/2")
+		expect.Equal(t, "new incidents", List(withSuspects(f)), nil)
+		f.View.Incidents = []state.Incident{{Key: "fan-stopped/n1"}, {Key: "hot/n1"}}
 		expect.Equal(t, "the text", List(withSuspects(f))[0].Text, want)
 		expect.Equal(t, "figures out of range", OutOfRange(d, cool(*d), "", ""), nil)
 	}
