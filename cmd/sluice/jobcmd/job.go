@@ -189,13 +189,14 @@ func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 	if j.GetEndedMs() != 0 && len(j.GetAttempts()) == 0 && j.GetPhase() == string(workload.Cancelled) {
 		l.Add("ended", "%s, before it ran", a.Time(j.GetEndedMs()))
 	} else if j.GetEndedMs() != 0 {
-		l.Add("ended", "%s, exit code %d", a.Time(j.GetEndedMs()), j.GetExitCode())
+		l.Add("ended", "%s%s", a.Time(j.GetEndedMs()), exitCodeClause(j))
 	}
 	for _, at := range j.GetAttempts() {
 		text := fmt.Sprintf("%d  %s  %s  %s", at.GetNumber(), at.GetPhase(), a.Time(cmp.Or(at.GetStartedMs(), at.GetCreatedMs())), strings.Join(at.GetDevices(), " "))
 		if at.GetEndedMs() != 0 {
 			text += "  ended " + a.Time(at.GetEndedMs())
-			if at.GetPhase() != string(workload.Lost) { // Nobody saw a lost attempt end, so it has no exit code.
+			timedOut := at.GetExitCode() == 0 && at.GetReason().GetCode() == string(workload.CodeTimeLimit)
+			if at.GetPhase() != string(workload.Lost) && !timedOut { // The log has no exit code of these attempts.
 				text += fmt.Sprintf(", exit code %d", at.GetExitCode())
 			}
 		}

@@ -110,9 +110,19 @@ func printJobOutcome(a *command.App, jobs []*sluicev1.Job, ended *sluicev1.Job) 
 		name = arrayJobName(ended)
 	}
 	if len(jobs) == 1 || cli.JobExitCode(ended) != 0 {
-		fmt.Fprintf(a.Err, "job %s %s, exit code %d\n", name, ended.GetPhase(), ended.GetExitCode())
+		fmt.Fprintf(a.Err, "job %s %s\n", name, describeEnd(ended))
 	}
 	if why := lastAttemptIfFailed(ended).GetReason(); why != nil && why.GetCode() != string(workload.CodeExit) {
 		fmt.Fprintln(a.Err, cli.Clean(output.DescribeReason(why)))
 	}
+}
+
+func describeEnd(j *sluicev1.Job) string { return j.GetPhase() + exitCodeClause(j) }
+
+// exitCodeClause is empty for a job that has failed without an exit code, as at its time limit.
+func exitCodeClause(j *sluicev1.Job) string {
+	if j.GetPhase() == string(workload.Failed) && j.GetExitCode() == 0 {
+		return ""
+	}
+	return fmt.Sprintf(", exit code %d", j.GetExitCode())
 }
