@@ -17,6 +17,8 @@ func TestTheManualIsSearchedInABrowser(t *testing.T) {
 	d := startDev(t, newHome(t), "--no-sim", "--no-jobs")
 	u := &pageUser{page: openChromium(t, d.home), d: d}
 	u.look(390, 844, "light")
+	u.open(d.ready.HTTP + "/manual")
+	u.at("/manual/")
 	u.open(d.ready.HTTP + "/manual/start/first-job.md")
 	u.point("document.querySelector('input[type=search]')")
 	u.insert("How do I add a backup pool?")

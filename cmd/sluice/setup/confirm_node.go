@@ -47,7 +47,7 @@ func (m Machine) EnrollNode(ctx context.Context, n Node, token identity.JoinToke
 	return await(ctx, func() (time.Duration, error) {
 		_, err := enroll.Node(ctx, splitList(n.Servers), n.Token, n.Name, m.agentIdentity())
 		if isTransient(err) {
-			return startTimeout, errNotWorking(err.Error(), "check --servers, and that the token is from their cluster")
+			return startTimeout, errNotWorking(err.Error(), "check --servers, that no firewall blocks their port, and that the token is from their cluster")
 		}
 		return 0, err
 	})

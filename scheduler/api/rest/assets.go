@@ -76,7 +76,7 @@ func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusMethodNotAllowed, workload.Errorf(workload.Invalid, "method %.20q is not allowed for dashboard pages", r.Method))
 		return
 	}
-	if strings.HasPrefix(r.URL.Path, manual.Prefix) {
+	if strings.HasPrefix(r.URL.Path+"/", manual.Prefix) {
 		manual.Serve(w, r)
 		return
 	}

@@ -175,7 +175,7 @@ var httpRoutes = map[string]httpRoute{
 		parameters: []object{queryParameter("to", "path of the page to come back to")}},
 	callbackPath: {id: "LoggedIn", summary: "Where the login provider sends the browser back to.", contentType: "text/html", public: true, statuses: map[string]string{"303": "To the page."},
 		parameters: []object{queryParameter("code", "from the provider"), queryParameter("state", "from the provider")}},
-	"/session": {id: "Session", summary: "Keeps the token of the call in a cookie of the browser, for 12 hours at most.", contentType: "text/plain", post: true, statuses: map[string]string{"204": "It is kept."},
+	"/session": {id: "Session", summary: "Keeps the token of the call in a cookie of the browser, for up to 12 hours, or 30 days with remember.", contentType: "text/plain", post: true, statuses: map[string]string{"204": "It is kept."},
 		parameters: []object{queryParameter("remember", "true keeps it for 30 days, or until the token ends")}},
 	"/session/link": {id: "SessionFromLink", summary: "Exchanges the token of a sign-in link for a cookie that lasts 30 days. A link works once.",
 		contentType: "text/plain", post: true, statuses: map[string]string{"204": "The browser is signed in."}},

@@ -60,9 +60,13 @@ func load(name string) (file, error) {
 	return file{data: data}, err
 }
 
-// Serve answers a request below Prefix.
+// Serve answers a request for Prefix, with or without its last slash, or below it.
 func Serve(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Security-Policy", securityPolicy)
+	if r.URL.Path+"/" == Prefix {
+		redirect(w, strings.TrimPrefix(Prefix, "/"))
+		return
+	}
 	name := cmp.Or(strings.TrimPrefix(r.URL.Path, Prefix), index)
 	if name == searchPage {
 		serveSearch(w, r)
@@ -79,13 +83,17 @@ func Serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if f.movedTo != "" {
-		// http.Redirect would make the address absolute, and so lose the base path.
-		w.Header().Set("Location", f.movedTo)
-		w.WriteHeader(http.StatusMovedPermanently)
+		redirect(w, f.movedTo)
 		return
 	}
 	if isPage(name) {
 		w.Header().Set("Content-Type", htmlType)
 	}
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(f.data))
+}
+
+// redirect keeps an address relative. http.Redirect would make it absolute, and so lose the base path.
+func redirect(w http.ResponseWriter, address string) {
+	w.Header().Set("Location", address)
+	w.WriteHeader(http.StatusMovedPermanently)
 }
