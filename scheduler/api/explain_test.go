@@ -9,6 +9,8 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/explain"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -79,6 +81,15 @@ func TestVerdicts(t *testing.T) {
 	f.apply("kind: Tariff\nname: flat\ncurrency: USD\nbands: [{price: 0.9 USD/kWh}]")
 	f.work()
 	verdict("n01/0 is parked, which costs 0.021 USD/h. Power is too expensive: mining KAS would lose")
+}
+
+func TestAHotCardIsNotSaidToSwitch(t *testing.T) {
+	var d state.Device
+	d.Health, d.Code = workload.Degraded, workload.FaultHot
+	d.ID, d.Use.Kind = "n01/0", workload.Draining
+	d.Assigned = workload.Use{Kind: workload.Mining, Option: "KAS"}
+	got := doesSentence(d, explain.DeviceExplanation{}, 0, "USD")
+	expect.Equal(t, "the verdict", got, "n01/0 is stopped until it has cooled down, and will then mine KAS.")
 }
 
 // TestExplainFollowsTheView explains what is, although the newest decision was

@@ -240,7 +240,7 @@ func followJob(ctx context.Context, a *command.App, c *client.Client, id string)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Err, "job %s %s; sluice job show %[1]s\n", id, describeEnd(job))
+	fmt.Fprintf(a.Err, "job %s %s%s; sluice job show %[1]s\n", id, job.GetPhase(), exitCodeClause(job))
 	if job.GetStartedMs() != 0 {
 		fmt.Fprintf(a.Err, "copy its files: sluice job cp %s: job-%[1]s\n", id)
 	}

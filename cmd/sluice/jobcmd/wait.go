@@ -110,14 +110,12 @@ func printJobOutcome(a *command.App, jobs []*sluicev1.Job, ended *sluicev1.Job) 
 		name = arrayJobName(ended)
 	}
 	if len(jobs) == 1 || cli.JobExitCode(ended) != 0 {
-		fmt.Fprintf(a.Err, "job %s %s\n", name, describeEnd(ended))
+		fmt.Fprintf(a.Err, "job %s %s%s\n", name, ended.GetPhase(), exitCodeClause(ended))
 	}
 	if why := lastAttemptIfFailed(ended).GetReason(); why != nil && why.GetCode() != string(workload.CodeExit) {
 		fmt.Fprintln(a.Err, cli.Clean(output.DescribeReason(why)))
 	}
 }
-
-func describeEnd(j *sluicev1.Job) string { return j.GetPhase() + exitCodeClause(j) }
 
 // exitCodeClause is empty for a job that has failed without an exit code, as at its time limit.
 func exitCodeClause(j *sluicev1.Job) string {

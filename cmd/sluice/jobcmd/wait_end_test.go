@@ -13,6 +13,6 @@ func TestAFailedJobNeverShowsExitCodeZero(t *testing.T) {
 		"failed, exit code 42":   {Phase: "failed", ExitCode: 42},
 		"failed":                 {Phase: "failed"},
 	} {
-		expect.Equal(t, "the job's end", describeEnd(job), want)
+		expect.Equal(t, "the job's end", job.GetPhase()+exitCodeClause(job), want)
 	}
 }

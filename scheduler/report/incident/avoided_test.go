@@ -73,6 +73,12 @@ func TestIncidentsNameTheCause(t *testing.T) {
 				d.Health, d.Code, d.Note = workload.Degraded, workload.FaultHot, "85 °C"
 			}, 0)
 		}, "pool-down/main: Pool main cannot be reached from n1: refused; 1 device does other work\ndegraded/n1/hot: It is too hot to mine: 85 °C"},
+		"a failed fan while the pool is down": {func(f *Facts) {
+			edit(*f, func(d *state.Device) {
+				d.Avoids, d.Work.Pool = []market.Avoid{dead}, "main"
+				d.Health, d.Code, d.Note = workload.Degraded, workload.FaultFan, "fan 2 stands"
+			}, 0)
+		}, "pool-down/main: Pool main cannot be reached from n1: refused; 1 device does other work\nfailing/n1/fan: It has stopped for a fan: fan 2 stands"},
 		"a missing program":           {func(f *Facts) { edit(*f, avoiding(missing), 0) }, "miner-missing/n1/trex: Miner trex is not installed on n1: no file; 1 device does other work"},
 		"a program that nobody needs": {func(f *Facts) { edit(*f, avoiding(untried)) }, ""},
 		"a crash loop on two devices, one of them avoided": {func(f *Facts) {

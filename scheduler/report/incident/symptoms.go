@@ -49,11 +49,12 @@ func (l *list) findSymptoms() {
 			faulty := faultyDevice{d, fault{kind: rule.kind, code: rule.code, step: nextstep.ExplainDevice.On(string(d.ID))}}
 			k := l.faultKey(faulty)
 			offline := d.Use.Kind == workload.Unknown
-			faulty.text, faulty.next = rule.describe(d, l.sampleOf(*d))
-			isOver := faulty.next == endsSoon // A symptom outlasts the graver fault that has reported it.
+			sample := l.sampleOf(*d)
+			isOver := hasGone(rule.symptoms, d, sample) // A symptom outlasts the graver fault that has reported it.
 			if _, open := l.View.Incident(k); !open && (offline || isOver || rule.reportedAlready(d)) {
 				continue
 			}
+			faulty.text, faulty.next = rule.describe(d, sample)
 			if offline { // Ending the incident would tell people that the device has recovered.
 				faulty.text, faulty.next = "Its node went offline before this had ended", "bring the node back, or check the device"
 			}
@@ -79,6 +80,15 @@ func presentSymptoms(d *state.Device, s workload.Sample) workload.Symptoms {
 	return d.Symptoms&workload.SymptomRejectedShares | s.Symptoms
 }
 
+// hasGone reports whether a device's latest reading is free of some symptoms. A fan must also be seen to turn.
+func hasGone(symptoms workload.Symptoms, d *state.Device, s workload.Sample) bool {
+	turns := s.FanRPM > 0 || (s.Vitals != nil && s.Vitals.FanPercent > 0)
+	if symptoms == workload.SymptomFanStopped && !turns {
+		return false
+	}
+	return !presentSymptoms(d, s).Has(symptoms)
+}
+
 // endsSoon is the next step for a symptom that has gone, as its incident stays open until that has lasted.
 const endsSoon = "nothing, if it stays so: the incident then ends by itself"
 
@@ -94,7 +104,7 @@ func hasFault(d *state.Device, codes ...string) bool {
 }
 
 func describeHeat(d *state.Device, s workload.Sample) (text, next string) {
-	if !presentSymptoms(d, s).Has(workload.SymptomsOfHeat) {
+	if hasGone(workload.SymptomsOfHeat, d, s) {
 		return withDetail("It was hot, and is below its limit again", coolingText(d, s)), endsSoon
 	}
 	text = "It is hot"
@@ -109,8 +119,7 @@ func describeHeat(d *state.Device, s workload.Sample) (text, next string) {
 }
 
 func describeStoppedFan(d *state.Device, s workload.Sample) (text, next string) {
-	turns := s.FanRPM > 0 || (s.Vitals != nil && s.Vitals.FanPercent > 0)
-	if turns && !presentSymptoms(d, s).Has(workload.SymptomFanStopped) {
+	if hasGone(workload.SymptomFanStopped, d, s) {
 		return withDetail("A fan had stopped, and turns again", coolingText(d, s)), endsSoon
 	}
 	return withDetail("A fan has stopped", coolingText(d, s)), "park it, then check the fan and its cable"

@@ -37,6 +37,14 @@ func TestEachSymptomIsAnIncidentWithItsFigures(t *testing.T) {
 	}
 }
 
+func TestRejectedSharesGetTheirOwnAdvice(t *testing.T) {
+	for _, code := range []string{workload.FaultRejected, workload.FaultStale} {
+		f := world(t)
+		edit(f, func(d *state.Device) { d.Health, d.Code = workload.Degraded, code }, 0)
+		expect.Equal(t, "the next step for "+code, List(withSuspects(f))[0].Next, rejectsAdvice)
+	}
+}
+
 func TestASymptomThatHasGoneReadsSo(t *testing.T) {
 	cool := func(state.Device) workload.Sample {
 		return workload.Sample{MilliC: 60_000, Vitals: &workload.Vitals{FanPercent: 55}, HeatLimits: workload.HeatLimits{Core: 90_000}}
