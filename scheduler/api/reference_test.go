@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/api/metrics"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // swaggerCall is an operation in the served Swagger document.
@@ -101,6 +102,7 @@ var (
 // TestMetricsPage holds docs/reference/metrics.md: UPDATE=1 writes it anew.
 func TestMetricsPage(t *testing.T) {
 	s := hall(t)
+	s.describe("n01/0", func(d *workload.Device) { d.Health, d.Code = workload.Degraded, workload.FaultHot }) // Only a faulty device has sluice_device_fault.
 	for path, name := range map[string]string{"/metrics": "metrics", "/metrics/devices": "devices"} {
 		_, body, _ := s.do("GET", path, identity.Viewer, "")
 		all := map[string]string{}

@@ -122,6 +122,7 @@ func newClusterInitCommand(a *command.App, n *clusterAnswers) *cobra.Command {
 	f.Lookup("zone").Usage, f.Lookup("cap").Usage = "time zone of the site", "power cap of the site, such as 120kW (0W: no limit)"
 	// Manual pages and the reference must not name the machine that generated them.
 	f.Lookup("servers").DefValue, f.Lookup("zone").DefValue = "this machine", "this machine's"
+	f.Lookup("admin").DefValue = "$SUDO_USER, or else admin"
 	n.etcd.addTLSFlags(f)
 	n.rig.addFlags(cmd)
 	addStartFlag(f, &n.start)

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net"
 	"net/mail"
@@ -249,7 +250,11 @@ func Parse(file string, raw []byte) (*Config, error) {
 	if err := yaml.UnmarshalWithOptions(raw, c, yaml.Strict()); err != nil {
 		// The error does not show the file's lines, as they may hold a secret.
 		unreadable := workload.Errorf(workload.Invalid, "%s: %s", file, yaml.FormatError(err, false, false))
-		if strings.Contains(strings.ToLower(string(raw)), "telegram") {
+		var syntax *yaml.SyntaxError
+		switch {
+		case errors.As(err, &syntax):
+			unreadable.Next = "check the indentation, quotes and brackets at that line"
+		case strings.Contains(strings.ToLower(string(raw)), "telegram"):
 			unreadable.Next = telegramSpelling
 		}
 		return nil, unreadable

@@ -34,6 +34,7 @@ func TestTelegramInTheFile(t *testing.T) {
 
 	for text, want := range map[string]string{
 		"to: [{webhook: 'https://api.telegram.org/bot1:secret/sendMessage', as: telegram}]": telegramSpelling,
+		"to: [{telegram: {token: '1:secret', chat: 4}}":                                     "check the indentation",
 		"to: [{as: telegram}]":                                                   telegramSpelling,
 		"to: [{as: telegram, token: '1:secret', chat: 4}]":                       telegramSpelling,
 		"to: [{telegram: '1:secret'}]":                                           telegramSpelling,
