@@ -40,10 +40,7 @@ func (s *step) assignment(d workload.DeviceID) (workload.Assignment, bool) {
 // runOn is RunOn with an index, for loops over all devices.
 func (s *step) runOn(d workload.DeviceID) (Run, bool) {
 	if s.deviceIndex.runs == nil {
-		s.deviceIndex.runs = make(map[workload.DeviceID]RunID, len(s.Runs))
-		for _, id := range s.RunIDs() {
-			s.indexRun(s.Runs[id])
-		}
+		s.deviceIndex.runs = s.RunsByDevice()
 	}
 	run, ok := s.Runs[s.deviceIndex.runs[d]]
 	return run, ok

@@ -194,14 +194,23 @@ func (s State) clone() State {
 // RunIDs lists the live runs in order.
 func (s State) RunIDs() []RunID { return slices.Sorted(maps.Keys(s.Runs)) }
 
-// RunOn finds the workload that holds a device.
+// RunOn finds the workload that holds a device. A loop over all devices uses RunsByDevice instead.
 func (s State) RunOn(d workload.DeviceID) (Run, bool) {
-	for _, id := range s.RunIDs() {
-		if slices.Contains(s.Runs[id].Devices, d) {
-			return s.Runs[id], true
+	run, ok := s.Runs[s.RunsByDevice()[d]]
+	return run, ok
+}
+
+// RunsByDevice names the workload that holds each device. If several do, it names the first in order.
+func (s State) RunsByDevice() map[workload.DeviceID]RunID {
+	runs := make(map[workload.DeviceID]RunID, len(s.Runs))
+	for id, run := range s.Runs { // The least ID wins, so order does not matter.
+		for _, d := range run.Devices {
+			if other, taken := runs[d]; !taken || id < other {
+				runs[d] = id
+			}
 		}
 	}
-	return Run{}, false
+	return runs
 }
 
 // MiningOrders returns the order of each device whose miner runs.

@@ -32,14 +32,14 @@ type cleanup struct {
 	hidden bool
 }
 
-// trackCleanup begins, continues or ends a GPU's wait.
-func (oc *Tracker) trackCleanup(d workload.Device, seen part.Occupancy, occupants vacancy.Occupants) {
+// trackCleanup begins, continues or ends a GPU's wait. The run is the one that holds the GPU, or empty.
+func (oc *Tracker) trackCleanup(d workload.Device, run reconcile.RunID, seen part.Occupancy, occupants vacancy.Occupants) {
 	old, waits := oc.cleanups[d.ID]
 	now := cleanup{since: oc.Boottime()}
 	switch stuck := oc.stuckOn(d.UUID); {
 	case len(stuck) > 0:
 		now.code, now.text = health.CodeUnkillable, vacancy.Names(stuck)+" was killed, and has not ended yet"
-	case oc.hasWorkload(d.ID), oc.filling.uses[d.UUID].MayWork:
+	case oc.hasWorkload(d.ID, run), oc.filling.uses[d.UUID].MayWork:
 	case !seen.Answered && waits:
 		now = old
 	case !seen.Answered:
@@ -68,8 +68,8 @@ func (oc *Tracker) trackCleanup(d workload.Device, seen part.Occupancy, occupant
 }
 
 // hasWorkload reports whether a GPU's memory may be that of a run or of a test.
-func (oc *Tracker) hasWorkload(id workload.DeviceID) bool {
-	run, runs := oc.State().RunOn(id)
+func (oc *Tracker) hasWorkload(id workload.DeviceID, holder reconcile.RunID) bool {
+	run, runs := oc.State().Runs[holder]
 	started := runs && run.Phase != reconcile.RunStarting && oc.Workers.Meta(run.ID) != nil
 	return started || oc.Supervision.IsRepairing(id) || oc.Maintenance.IsTesting()
 }
@@ -125,7 +125,8 @@ func (oc *Tracker) BeginCleanup(e *part.End) {
 	}
 	for _, seen := range e.GPUs {
 		d, _ := oc.Devices.Device(seen.Device)
-		oc.trackCleanup(d, seen, oc.occupants(seen.GPU))
+		run, _ := oc.State().RunOn(d.ID)
+		oc.trackCleanup(d, run.ID, seen, oc.occupants(seen.GPU))
 	}
 	if len(e.GPUs) > 0 {
 		oc.UpdateOthers()
@@ -151,7 +152,7 @@ func (oc *Tracker) Resume() map[workload.DeviceID]bool {
 	oc.cleaning = map[workload.DeviceID]bool{}
 	for _, d := range oc.Devices.Devices() {
 		if len(oc.stuckOn(d.UUID)) > 0 {
-			oc.trackCleanup(d, part.Occupancy{}, vacancy.Occupants{})
+			oc.trackCleanup(d, "", part.Occupancy{}, vacancy.Occupants{})
 			oc.cleaning[d.ID] = true
 		}
 	}

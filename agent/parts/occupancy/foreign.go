@@ -28,6 +28,7 @@ func (oc *Tracker) Observe(round []part.Occupancy) {
 		oc.tenants, oc.foreign = map[workload.DeviceID]tenants{}, map[workload.DeviceID]string{}
 	}
 	roots := sync.OnceValue(oc.roots) // They are read only if somebody uses a device.
+	runs := oc.State().RunsByDevice()
 	for _, seen := range round {
 		d, _ := oc.Devices.Device(seen.Device)
 		if d.Kind != workload.GPU {
@@ -35,7 +36,7 @@ func (oc *Tracker) Observe(round []part.Occupancy) {
 		}
 		occupants := oc.occupants(seen.GPU)
 		oc.findForeign(seen, occupants.Working, roots)
-		oc.trackCleanup(d, seen, occupants)
+		oc.trackCleanup(d, runs[seen.Device], seen, occupants)
 	}
 }
 
