@@ -126,8 +126,11 @@ func (m *Model) avalon(request []byte) []byte {
 		if s.asleep && s.ghs == 0 {
 			work, off, celsius = "In Idle", cmp.Or(s.stopped, m.avalonOrdered()), 0 // A recorded Avalon has no chip temperature in sleep.
 		}
-		return envelope("STATS", description, fmt.Sprintf(`[{"STATS":0,"ID":"AVALON0","Elapsed":%d,"MM ID0":"Ver[%s-25052801_14a19a2] SYSTEMSTATU[Work: %s, Hash Board: 3] SoftOFF[%s] Elapsed[%d] GHSspd[%d] GHSavg[%d] GHSmm[%d] TMax[%d] Fan1[3000] FanR[40%%] PS[0 1216 2364 54 %d 2365] WORKMODE[1]"}]`,
-			s.elapsed, strings.TrimPrefix(m.Name, "Avalon "), work, off, s.elapsed, s.ghs, s.ghs, m.Rated, celsius, s.watts))
+		// As in the recordings, the supply's watts are the product of its volts and amperes.
+		const centivolts = 1291
+		amperes := (s.watts*100 + centivolts - 1) / centivolts
+		return envelope("STATS", description, fmt.Sprintf(`[{"STATS":0,"ID":"AVALON0","Elapsed":%d,"MM ID0":"Ver[%s-25052801_14a19a2] SYSTEMSTATU[Work: %s, Hash Board: 3] SoftOFF[%s] Elapsed[%d] GHSspd[%d] GHSavg[%d] GHSmm[%d] TMax[%d] Fan1[3000] FanR[40%%] PS[0 1215 %d %d %d 1292] WORKMODE[1]"}]`,
+			s.elapsed, strings.TrimPrefix(m.Name, "Avalon "), work, off, s.elapsed, s.ghs, s.ghs, m.Rated, celsius, centivolts, amperes, s.watts))
 	case "setpool":
 		if len(fields) != 6 {
 			return refusal("Invalid setpool parameters")
