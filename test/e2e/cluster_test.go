@@ -304,6 +304,11 @@ func TestLeaderKilled(t *testing.T) {
 			t.Errorf("server %s has %d jobs, %d were submitted", s.id, len(have), want)
 		}
 	}
+	// The servers are compared at one entry, so the backlog of short jobs must first stop adding entries.
+	poll(t, time.Minute+time.Duration(len(ids))*time.Second, "the last short job has run", func() (bool, string) {
+		phase := c.job(ids[len(ids)-1]).Phase
+		return phase == "succeeded", phase
+	})
 	agree(t, c)
 	for _, s := range c.servers {
 		s.signal(t, 15)
