@@ -99,7 +99,9 @@ func TestJobsEndResumeAndWaitAsTheirOwnersExpect(t *testing.T) {
 		s.writes("resumed", "2/1: 20 shard 1 of 20\n")
 	})
 	s.h.step(t, "a job requeues itself for later", func(t *testing.T) {
-		id := s.sbatch("-G1", "-o", "daily.out", "--wrap", `trap "" TERM; scontrol requeue $SLURM_JOB_ID; scontrol update JobId=$SLURM_JOB_ID StartTime=now+1hour; echo exit $?`)
+		// The update runs in the handler, because the requeue's SIGTERM would end a scontrol that is running.
+		later := `trap 'scontrol update JobId=$SLURM_JOB_ID StartTime=now+1hour; echo exit $?; exit' TERM`
+		id := s.sbatch("-G1", "-o", "daily.out", "--wrap", later+`; scontrol requeue $SLURM_JOB_ID; sleep 500 & wait`)
 		s.says("PENDING BeginTime", "squeue", "-j", id, "-o", "%T %r")
 		s.writes("daily.out", "exit 0")
 		s.does("scancel", id)
