@@ -86,7 +86,7 @@ func LoginCommand(a *command.App) *cobra.Command {
 func LogoutCommand(a *command.App) *cobra.Command {
 	return a.WithClientFlags(&cobra.Command{
 		Use:   "logout",
-		Short: "Log this terminal out of every server",
+		Short: "Log out of the cluster; an invitation's token is not revoked",
 		Args:  command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			file, err := loginFilePath(a)

@@ -24,12 +24,13 @@ func SecretCommand(a *command.App) *cobra.Command {
 	cmd := command.Noun("secret", "Store keys and passwords for jobs to use", secretSetCommand(a), secretListCommand(a), secretDeleteCommand(a), secretRotateCommand(a))
 	cmd.Long = "Store API keys and passwords, which jobs request by name.\n\n" +
 		"A secret is for the jobs that you submit, or with --tenant for all jobs of a\n" +
-		"tenant; if two secrets have the same name, the job gets its submitter's. Only\n" +
-		"the processes of a job that names a secret can read it:\n\n" +
+		"tenant; if two secrets have the same name, the job gets its submitter's. Only a\n" +
+		"job that names a secret gets it:\n\n" +
 		"  run:\n" +
 		"    secrets: [hf-token, WANDB_API_KEY=wandb]   # in the variables HF_TOKEN and WANDB_API_KEY\n" +
 		"    secretFiles: [deploy-key]                  # in the file $SLUICE_SECRETS/deploy-key\n\n" +
-		"Sluice never shows a stored value."
+		"sluice secret never shows a stored value. But a job's owner, its tenant's admins\n" +
+		"and operators can read the job's secrets with sluice job exec."
 	return a.WithClientFlags(cmd)
 }
 
@@ -160,7 +161,7 @@ func secretListCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
-		Short:   "List the secrets that your jobs can use, without their values",
+		Short:   "List the secrets that you can use or manage, without their values",
 		Args:    command.Arguments(),
 		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			r, err := c.ListSecrets(cmd.Context(), &sluicev1.ListSecretsRequest{})
@@ -241,7 +242,8 @@ func secretRotateCommand(a *command.App) *cobra.Command {
 		Long: "Replace the value of an existing secret, from standard input or a file. Jobs that\n" +
 			"start afterwards get the new value.\n\n" +
 			"Without a name, the servers encrypt every secret with a new key, and the values\n" +
-			"do not change. That needs the role admin.",
+			"do not change. The new keys derive from the same key of the certificate\n" +
+			"authority. That needs the role admin.",
 		Example: "  sluice secret rotate hf-token < new-token",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {

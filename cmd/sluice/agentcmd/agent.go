@@ -153,7 +153,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringArrayVar(&serialPorts, "serial", nil, "port with hashing chips, as PATH[,model=bm1370][,chips=4]; repeat for more. USB miners are found automatically")
 	f.Int64Var(&hotGPU, "hot-gpu", 95, "degrees Celsius at which the agent stops all work of a GPU, jobs included, even without a leader; 0 = never. DeviceProfile.hottest stops only mining")
 	f.Int64Var(&hotASIC, "hot-asic", 0, "degrees Celsius at which the agent stops an ASIC, even without a leader; 0 = never; default: depends on the manufacturer")
-	command.DurationVar(f, &conf.KeepLogs, "keep-logs", runner.DefaultKeepEnded, "how long to keep the logs and default working directories of ended jobs")
+	command.DurationVar(f, &conf.KeepLogs, "keep-logs", runner.DefaultKeepEnded, "how long to keep the logs and default working directories of ended jobs; they may go sooner if space is short")
 	f.StringVar(&conf.PayoutKey, "payout-key", "", "public key that signs the miners' wallets; empty = trust the first key that the servers send, none = do not check signatures")
 	f.BoolVar(&conf.OwnAccounts, "own-accounts", true, "if the agent is root, run miners, and jobs that name no user, as separate Linux users")
 	power.add(f)

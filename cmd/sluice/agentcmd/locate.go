@@ -28,7 +28,7 @@ func agentRebootCommand(a *command.App) *cobra.Command {
 	return forEachMiner(a, &cobra.Command{
 		Use: "reboot ADDRESS|RANGE|FILE...", Short: "Reboot ASICs on the network, without a server",
 		Long: "Reboot every ASIC at the given addresses. The ASICs keep their settings. Those\n" +
-			"that an agent controls mine again within minutes.",
+			"that were mining under an agent mine again within minutes.",
 	}, func(ctx context.Context, m *control.Miner) error { return m.Reboot(ctx) })
 }
 

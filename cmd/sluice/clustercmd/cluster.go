@@ -227,9 +227,10 @@ func clusterFreezeCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "freeze --reason TEXT",
 		Short: "Pause scheduling: running work continues, and nothing moves or starts",
-		Long: "Pause scheduling. Running work continues, and the scheduler moves, stops and\n" +
-			"starts nothing. Agents still enforce mining bans, power caps and temperature\n" +
-			"limits by themselves. The freeze is stored as a policy document, Override/" + freezeName + `; by default it lasts until "sluice cluster thaw".`,
+		Long: "Pause scheduling. Running work continues, and the scheduler moves and starts\n" +
+			"nothing. Power caps, mining bans, parking, drains, and limits on time, budget\n" +
+			"and temperature can still stop work, and the scheduler does not restart it.\n" +
+			"The freeze is stored as a policy document, Override/" + freezeName + `; by default it lasts until "sluice cluster thaw".`,
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.Reason == "" {

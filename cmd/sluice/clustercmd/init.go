@@ -96,11 +96,12 @@ func newClusterInitCommand(a *command.App, n *clusterAnswers) *cobra.Command {
 			"With --rig the machine also becomes a node. The command then looks at its GPUs,\n" +
 			"its installed miners and the ASICs that you name. It asks for your electricity\n" +
 			"price, the pools and the wallets, and writes the policy to " + setup.PolicyFile + ".\n\n" +
-			"Before it replaces the pool accounts in your ASICs, it lists them and asks.\n\n" +
+			"Before it replaces the pool accounts in your ASICs, it lists them and asks,\n" +
+			"unless you give --yes or --control full.\n\n" +
 			"Flags, or a file of `flag: value` lines, answer the questions in advance. Without\n" +
 			"a terminal the command asks nothing.\n\n" +
 			"If you run it again with the same answers, it changes nothing and prints the\n" +
-			"same commands.",
+			"same commands, with their tokens until these expire.",
 		Example: "  sluice cluster init --rig --start\n  sluice cluster init --servers s1.example.org --cap 120kW --start",
 		Args:    command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {

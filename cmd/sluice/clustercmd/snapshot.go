@@ -35,13 +35,14 @@ func snapshotSaveCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "save FILE",
 		Short: "Save a backup of the cluster's state and history",
-		Long: "Save a backup of everything that the cluster has committed. The file contains no\n" +
-			"readable secret, but it has every job and the code of unfinished jobs. Also keep\n" +
+		Long: "Save a backup of everything that the cluster has committed. Keep the file\n" +
+			"private: stored secrets are encrypted, but pool passwords and URL keys in the\n" +
+			"policy are readable, as are every job and the code of unfinished jobs. Also keep\n" +
 			"a copy of the certificate authority, which is a server's ca directory. Without\n" +
-			"it, every node must enrol again after a restore.\n\n" +
+			"it, a restore loses all secrets, and every node must enrol again.\n\n" +
 			"The file includes the history, so a restored cluster can show and prove its\n" +
 			"earlier accounting records and changes. --history=false makes a smaller file\n" +
-			"without it.\n\n" +
+			"without it. History that --archive-after has moved is not included.\n\n" +
 			"The file lists the datasets, but does not contain their files. Automatic backups\n" +
 			"can include them: see docs/admin/backup-and-recovery.md#backups.\n\n" +
 			"If FILE is -, the backup goes to standard output, and its summary to standard error.\n\n" +
@@ -65,7 +66,7 @@ func snapshotSaveCommand(a *command.App) *cobra.Command {
 			return inspectSnapshot(cmd.Context(), a, args[0])
 		},
 	}
-	cmd.Flags().BoolVar(&withHistory, "history", true, "include the whole history")
+	cmd.Flags().BoolVar(&withHistory, "history", true, "include the history, except its archived part")
 	cmd.Flags().StringVar(&disk.Dir, "data-dir", "", "read this directory of a stopped server instead; always includes the history")
 	cmd.Flags().StringVar(&disk.CADir, "ca-dir", "", "directory of that server's certificate authority; default: <data-dir>/ca")
 	return cmd

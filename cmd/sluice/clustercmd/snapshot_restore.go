@@ -46,15 +46,15 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 			"files. If a restore is interrupted, run it again: it copies only the rest.\n\n" +
 			"--in-place replaces the Raft log of this machine's stopped server, or of\n" +
 			"--data-dir. The server keeps its datasets, code and trends, including versions\n" +
-			"that are newer than the backup. The old log stays under the data directory. The\n" +
-			"command first lists the jobs and datasets that it will drop, and asks for\n" +
+			"that are newer than the backup. The old log stays under the data directory. If\n" +
+			"the restore drops jobs or datasets, the command first lists them, and asks for\n" +
 			"confirmation on a terminal.\n\n" +
 			"--servers sets up a blank machine as the first server of that list, and copies\n" +
 			"the certificate authority from --ca-dir. See docs/admin/backup-and-recovery.md#all-servers-are-gone.\n\n" +
 			"--data-dir alone only creates that data directory. Put the old cluster's ca\n" +
-			"directory into it first, or every node must enrol again. If DIR belongs to this\n" +
-			"machine's server, that server's settings give the name and address, and the\n" +
-			"cluster's own etcd is recreated.\n\n" +
+			"directory into it first, or all secrets are lost and every node must enrol\n" +
+			"again. If DIR belongs to this machine's server, that server's settings give the\n" +
+			"name and address, and the cluster's own etcd is recreated.\n\n" +
 			"The cluster starts with scheduling frozen. Every node is unknown until it\n" +
 			"registers. Running work is stopped, and jobs are queued again. Run `sluice\n" +
 			"cluster thaw` when the nodes are back, or when the longest lease of a job has\n" +

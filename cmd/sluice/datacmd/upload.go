@@ -22,7 +22,8 @@ func uploadCommand(a *command.App) *cobra.Command {
 		Long: "Store a folder as the newest version of a dataset. The command sends only what\n" +
 			"the data store lacks, so you can run it again after a change or an interruption.\n" +
 			"Jobs that are already submitted keep their version. Older versions are kept as\n" +
-			"long as they fit into the tenant's quota. FOLDER may also be a single file.",
+			"long as they fit into the tenant's quota, up to 100 versions. FOLDER may also be\n" +
+			"a single file.",
 		Example: "  sluice data upload images ./images",
 		Args:    command.Arguments("NAME", "FOLDER"),
 		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {

@@ -71,11 +71,12 @@ func Command(a *command.App) *cobra.Command {
 		Use: "dev", Short: "Run a demo cluster with simulated devices in this terminal", Args: cobra.NoArgs,
 		Long: "Run a small demo cluster in this terminal: etcd, a server, agents with simulated\n" +
 			"devices and this machine's real GPUs, a practice pool, and example jobs that run\n" +
-			"as real processes. Ctrl-C ends it and leaves nothing behind.\n\n" +
+			"as real processes. Ctrl-C ends it and leaves nothing behind, unless you give\n" +
+			"--data-dir.\n\n" +
 			"By default the demo plays a scenario: a simulated site with three weeks of\n" +
 			"accounting history, where jobs come and go and prices change. If you give a flag\n" +
 			"that chooses devices, prices, jobs or speed, you get a plain cluster instead,\n" +
-			"with no history and with three example jobs.",
+			"with no history and with up to three example jobs.",
 		Example: "  sluice dev\n" +
 			"  sluice dev --nodes 2 --gpus-per-node 8 --no-jobs",
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -44,8 +44,9 @@ func gpuRebootCommand(a *command.App) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use: "reboot [DEVICE|NODE...]", Short: "Reboot ASICs on the network",
-		Long: "Reboot ASICs on the network. They keep their settings, and mine again within\n" +
-			"minutes. The audit log records who rebooted them, and why.",
+		Long: "Reboot ASICs on the network. They keep their settings, and those that were\n" +
+			"mining mine again within minutes. The audit log records who rebooted them, and\n" +
+			"why.",
 		Args: g.checkArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return actOnDevices(cmd.Context(), a, &g, &sluicev1.TendDevicesRequest{Action: "reboot", Because: because}, yes)

@@ -26,6 +26,8 @@ func gpuAdoptCommand(a *command.App) *cobra.Command {
 			"It then gets the pools that the policy has for its owner. The command lists the\n" +
 			"accounts and backup pools that this replaces, and skips devices that need no\n" +
 			"adoption.\n\n" +
+			"Sluice replaces the pools without adoption if the cluster has a payout key, or\n" +
+			"the Site has adopt: all, the default in clusters from older releases.\n\n" +
 			"Do not adopt a customer's machine: add its MAC address to the customer's Tenant\n" +
 			"document instead.",
 		Example: "  sluice device adopt rig/6-11\n  sluice device adopt --hall air --rack r4",

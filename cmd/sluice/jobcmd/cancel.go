@@ -20,7 +20,7 @@ func cancelCommand(a *command.App) *cobra.Command {
 		Use:     "cancel JOB...",
 		Aliases: []string{"rm"},
 		Short:   "Cancel jobs",
-		Long:    "Cancel jobs. If you name several, the command asks for confirmation.\n\n" + sweepHelp,
+		Long:    "Cancel jobs. If you name several, the command asks for confirmation on a terminal.\n\n" + sweepHelp,
 		Example: "  sluice job cancel 12\n" +
 			"  sluice job cancel 12 13 14 --yes",
 		Args: func(cmd *cobra.Command, args []string) error {

@@ -50,8 +50,8 @@ func RunCommand(a *command.App) *cobra.Command {
 		Use:   "run [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Run a command from this folder as a job, and follow its log",
 		Long: "Upload a snapshot of this folder, run the command in it as a job, and follow its\n" +
-			"log. The job keeps its copy across restarts. A snapshot leaves out the files\n" +
-			"that .gitignore lists, such as data, weights and environments, and holds at\n" +
+			"log. The job keeps its copy across restarts. A snapshot leaves out untracked\n" +
+			"files that .gitignore lists, such as data, weights and environments, and holds at\n" +
 			fmt.Sprintf("most %s in %d files. On Linux, a job without --image gets your PATH.\n\n", display.Bytes(code.MaxBytes), code.MaxFiles) +
 			"The job stays on one node if a node has enough GPUs. The command exits with the\n" +
 			"job's exit code. Ctrl-C stops following the log, but the job keeps running.",

@@ -29,8 +29,8 @@ func updateCommand(a *command.App) *cobra.Command {
 		Use:   "update JOB...",
 		Short: "Change the bid, priority, deadline, time limit or size of jobs",
 		Long: "Change the bid or the limits of jobs that have not ended. A job keeps its id,\n" +
-			"its checkpoint and its waiting time. A running job keeps its GPUs, and pays the\n" +
-			"new bid.\n\n" +
+			"its checkpoint and its waiting time. A running job pays the new bid, within its\n" +
+			"tenant's price and limits. A lower bid or priority can get it preempted.\n\n" +
 			"After a new bid for a waiting job, the output says whether the job starts, or\n" +
 			"which bid would start it. If a change makes the job preempt other jobs, the\n" +
 			"output names them.\n\n" + sweepHelp,

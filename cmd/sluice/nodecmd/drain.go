@@ -32,8 +32,8 @@ func nodeDrainCommand(a *command.App) *cobra.Command {
 		Long: "Drain nodes for maintenance. They take no new jobs, and running jobs finish.\n" +
 			"With --within, jobs are asked to save a checkpoint and are preempted in time,\n" +
 			"which does not count as a failed attempt. The command first lists these jobs,\n" +
-			"with their unsaved work. Miners stop when the last job ends. A NODE may be a\n" +
-			"list such as n[01-10].\n\n" +
+			"with their unsaved work. Miners stop when the last job ends, but ASICs on the\n" +
+			"network keep mining. A NODE may be a list such as n[01-10].\n\n" +
 			"With --update or --reboot, the empty node runs its agent's commands, tests its\n" +
 			"GPUs and returns to work. If that fails, the node stays drained, and the nodes\n" +
 			"that wait for their turn keep working. Without these flags, a node stays drained\n" +

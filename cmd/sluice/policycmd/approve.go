@@ -96,8 +96,8 @@ func policyApproveCommand(a *command.App) *cobra.Command {
 		Use:   "approve ID",
 		Short: "Approve and apply another user's policy change",
 		Long: "Apply the policy change that another user has proposed, exactly as it was\n" +
-			"previewed. The command is refused if the policy has changed since. On a terminal\n" +
-			"it shows the proposal and asks first.",
+			"previewed. The command is refused if its documents have changed since. On a\n" +
+			"terminal it shows the proposal and asks first.",
 		Args: command.Arguments("ID"),
 		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			req.Id = args[0]

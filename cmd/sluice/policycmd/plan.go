@@ -133,7 +133,7 @@ func planJobCommand(a *command.App) *cobra.Command {
 			"energy, and of the mining and the jobs that it displaces. The job needs\n" +
 			"limits.time. The command considers start times up to the job's deadline, or\n" +
 			"within one day if it has none. For a job with reserve: true, it shows the price\n" +
-			"of the reservation.",
+			"of the reservation. Customers see no minimum price.",
 		Example: "  sluice plan job -f job.yaml",
 		Args:    command.OnlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {

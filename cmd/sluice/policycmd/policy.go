@@ -348,7 +348,7 @@ func policyApplyCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "apply -f FILE",
 		Short: "Apply policy documents; on a terminal, preview and confirm first",
-		Long:  "Apply policy documents. On a terminal, the command shows a preview and asks for confirmation.\n\n" + filesHelp,
+		Long:  "Apply policy documents. On a terminal, the command shows a preview and, except with -f -, asks for confirmation.\n\n" + filesHelp,
 		Example: "  sluice policy apply -f site.yaml\n" +
 			"  sluice policy apply -f policy/ --yes --reason \"new contract\"",
 		Args: command.OnlyFiles,

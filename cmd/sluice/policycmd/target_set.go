@@ -38,9 +38,9 @@ func targetSetCommand(a *command.App) *cobra.Command {
 		Use:   "set NAME",
 		Short: "Set a target, after showing its cost and the share that it will reach",
 		Long: "Set a target, after showing its cost and the share that it will reach.\n\n" +
-			"With --by, the minimum moves linearly from today's value to --min, and then\n" +
-			"stays there. To replace an existing target of the same name, give --replace.\n" +
-			"--dry-run and --demand change nothing.",
+			"With --by, the minimum moves linearly from --start to --min, and then stays\n" +
+			"there. To replace an existing target of the same name, give --replace. --dry-run\n" +
+			"and --demand change nothing.",
 		Example: "  sluice target set ai-share --min 20% --by YYYY-MM-DD\n" +
 			"  sluice target set ai-share --min 20% --by YYYY-MM-DD --demand '200 GPU-h/day at 1.50 USD'\n" +
 			"  sluice target set ai-power --min 200kW\n" +

@@ -121,7 +121,8 @@ func tariffAddCommand(a *command.App) *cobra.Command {
 		Long: "Set a new electricity price from a date. The command adds a contract to the\n" +
 			"site's tariff, which affects all sites that share this tariff. The new contract\n" +
 			"is a copy of the one that applies on the day of --from, including fees and\n" +
-			"demand charges, with the new price per kWh.",
+			"demand charges, with the new price per kWh. For past days, also run sluice\n" +
+			"report reprice.",
 		Example: "  sluice tariff add north --price '0.08 USD/kWh' --from YYYY-MM-DD",
 		Args:    command.Arguments("SITE"),
 		RunE: func(cmd *cobra.Command, args []string) error {

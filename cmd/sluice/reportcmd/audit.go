@@ -25,9 +25,10 @@ import (
 func AuditCommand(a *command.App) *cobra.Command {
 	cmd := command.Noun("audit", "List and verify the audit log: who changed what, from where, and why", auditListCommand(a), auditHeadCommand(a), auditVerifyCommand(a))
 	cmd.Long = "List and verify the audit log: who changed what, from where, and why.\n\n" +
-		"Every change of policy, jobs, devices, nodes, tokens and secrets has one entry.\n" +
-		"The entries come from the cluster's history, which every server keeps. A chain\n" +
-		"of hashes links its entries, so that tampering can be detected."
+		"Every change that a user makes to policy, jobs, devices, nodes, tokens and\n" +
+		"secrets has one entry. The entries come from the cluster's history, which every\n" +
+		"server keeps. A chain of hashes links its entries, so that tampering can be\n" +
+		"detected."
 	return a.WithClientFlags(cmd)
 }
 
@@ -141,7 +142,8 @@ func auditHeadCommand(a *command.App) *cobra.Command {
 		Short: "Print the signed hash of the newest history entry, to detect tampering later",
 		Long: "Print the signed head of the history, which names the newest entry by its hash.\n" +
 			"Keep it outside the cluster. `sluice audit verify --head FILE` later proves that\n" +
-			"no earlier entry was altered or removed, even by the servers' administrators.",
+			"no earlier entry was altered or removed, even by the servers' administrators. A\n" +
+			"server runs that check, so its program must be unmodified.",
 		Example: "  sluice audit head > head-$(date +%F).json",
 		Args:    command.Arguments(),
 		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {

@@ -28,9 +28,10 @@ func reportStatementCommand(a *command.App) *cobra.Command {
 		Use:     "statement [TENANT]",
 		Aliases: []string{"statements"},
 		Short:   "Show a customer's statement for a month, or the totals of all customers",
-		Long: "Show a customer's statement for a month: quantities, prices and credits, then each\n" +
-			"job and each machine. It has no taxes, and none of your costs. Without TENANT, each\n" +
-			"customer has one row.\n\n" +
+		Long: "Show a customer's statement for a month: quantities, prices and credits, then\n" +
+			"each job and each machine. It has no taxes, and none of your costs, unless the\n" +
+			"customer pays the site's price plus a margin. Without TENANT, each customer has\n" +
+			"one row.\n\n" +
 			"CSV output has one table: the statement's lines, or the table that --table\n" +
 			"names. Excel output (-o xlsx) has all three tables.",
 		Example: "  sluice report statement --month 2026-11\n  sluice report statement acme --month 2026-11\n" +

@@ -28,9 +28,10 @@ func WalletCommand(a *command.App) *cobra.Command {
 	cmd := command.Noun("wallet", "Sign the wallets that pools pay to, with a key that no server has", walletKeygenCommand(a), walletSignCommand(a), walletVerifyCommand(a))
 	cmd.Long = "Sign the wallets that pools pay to, with a key that no server has.\n\n" +
 		"Once the Cluster document names a payout key, nodes mine only for wallets that\n" +
-		"this key has signed, whatever a server says. Keep the private key on a separate\n" +
-		"machine. Export the policy with `sluice policy get -o yaml`, and pass that file\n" +
-		"to `sluice wallet sign -f` on that machine."
+		"this key has signed, whatever a server says later. A node trusts the first key\n" +
+		"that it gets, unless its agent has --payout-key. Keep the private key on a\n" +
+		"separate machine. Export the policy with `sluice policy get -o yaml`, and pass\n" +
+		"that file to `sluice wallet sign -f` on that machine."
 	a.AddRemoteFlags(cmd)
 	return cmd
 }
@@ -77,8 +78,8 @@ func walletSignCommand(a *command.App) *cobra.Command {
 		Short: "Sign the wallets that pools pay to, and print the documents to apply",
 		Long: "Sign the wallets that pools pay to, and print the documents to apply. Standard\n" +
 			"error lists the signed payees: read it before you apply. A wallet needs a new\n" +
-			"signature after a change of its address, of an endpoint of its pools, or of a\n" +
-			"miner of its coin.\n\n" +
+			"signature after a change of its address, of an endpoint or password of its\n" +
+			"pools, or of a miner of its coin.\n\n" +
 			"Without -f, the command reads the cluster's policy. To change the key, give\n" +
 			"--old-key; the nodes then switch by themselves. If the old key is lost, give\n" +
 			"--lost, and set the new key on each node with sluice agent --payout-key.",

@@ -63,12 +63,13 @@ func reportBridgeCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bridge",
 		Short: "Explain why the profit changed since the previous period",
-		Long: "Explain why the profit changed since the previous period, by cause: jobs, coin\n" +
-			"prices, electricity prices, and machines that were down. The causes add up to\n" +
-			"the difference.\n\n" +
-			"A month is compared with the same days of the previous month. Any other period\n" +
-			"is compared with the same weekdays before it. While a period is not over, the\n" +
-			"earlier one counts only up to the same day and hour.",
+		Long: "Explain why the profit changed since the previous period, by causes such as\n" +
+			"jobs, coin prices, electricity prices, and machines that were down. The causes\n" +
+			"add up to the difference.\n\n" +
+			"A month is compared with the same days of the previous month. Several months,\n" +
+			"such as a year, are compared with the months before them, and a week with the\n" +
+			"same weekdays before it. While a period is not over, the earlier one counts only\n" +
+			"up to the same day and hour.",
 		Example: "  sluice report bridge --from 2026-11-09 --to 2026-11-15\n  sluice report bridge --from 2026-11 --against 2025-11",
 		Args:    command.Arguments(),
 		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {

@@ -129,13 +129,14 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 	var within, responseTime time.Duration
 	cmd := &cobra.Command{
 		Use:   "curtail [SITE] --to POWER",
-		Short: "Cap the power of a site, hall or rack now; miners stop first",
+		Short: "Cap the power of a site, hall or rack now; this can stop jobs as well as miners",
 		Long: "Cap the power of a site, hall or rack at the meter, now. The work with the\n" +
 			"lowest profit per kilowatt stops first. Jobs that are preempted get time to save\n" +
-			"a checkpoint. Unreachable nodes stay within their share of the cap by\n" +
-			"themselves. The power cap applies in addition to the site's cap and calendars.\n" +
-			"It is stored as Override/curtail-SITE, and lasts until --for has passed or you\n" +
-			"run `sluice site resume`.\n\n" +
+			"a checkpoint. A node that loses contact later stops miners to stay within its\n" +
+			"share of the cap, but one that is already unreachable does not get the cap. The\n" +
+			"power cap applies in addition to the site's cap and calendars. It is stored as\n" +
+			"Override/curtail-SITE, and lasts until --for has passed or you run `sluice site\n" +
+			"resume`.\n\n" +
 			"With --within, the command ends once the site's power draw is below the power\n" +
 			"cap, and fails if that takes longer. With --response-time, the curtailment's\n" +
 			"proof says \"not kept\" if the power draw is above the power cap after that time.",

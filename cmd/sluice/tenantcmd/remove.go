@@ -27,12 +27,13 @@ func removeCommand(a *command.App) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "remove TENANT",
-		Short: "Remove a tenant with its jobs, secrets and tokens; its ledger records stay",
-		Long: "Remove a tenant with its jobs, services, reservations, secrets, code snapshots,\n" +
-			"role bindings, targets and tokens. The nodes delete its homes, logs and local\n" +
-			"checkpoints. An offline node does so when it is back. The ledger and the audit\n" +
-			"log keep their records, and the command says what the automatic backups still\n" +
-			"hold.\n\n" +
+		Short: "Remove a tenant with its jobs, datasets, secrets and tokens; its ledger records stay",
+		Long: "Remove a tenant with its jobs, services, reservations, secrets, datasets, code\n" +
+			"snapshots, role bindings, targets and tokens. Users who belong only to this\n" +
+			"tenant lose their own secrets and tokens too. The nodes delete its homes, logs\n" +
+			"and local checkpoints. An offline node does so when it is back. The ledger and\n" +
+			"the audit log keep their records, and the command says what the automatic\n" +
+			"backups still hold.\n\n" +
 			"The command shows what it will remove, and asks. Without a terminal it needs\n" +
 			"--yes. If it is interrupted, run it again.",
 		Example: "  sluice tenant remove red --dry-run\n  sluice tenant remove red -m \"the contract has ended\"",
