@@ -34,10 +34,10 @@ func releaseCommand(a *command.App) *cobra.Command {
 
 func requeueCommand(a *command.App) *cobra.Command {
 	var hold, withoutFiles bool
-	cmd := queueCommand(a, "requeue", "Requeue jobs: running jobs are asked to save a checkpoint, and ended jobs resume from theirs", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+	cmd := queueCommand(a, "requeue", "Requeue jobs: running jobs get time to save, and ended jobs resume from their checkpoint", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
 		return c.RequeueJob(ctx, &sluicev1.RequeueJobRequest{Id: id, Hold: hold, WithoutFiles: withoutFiles})
 	})
-	cmd.Long += "\nOf a whole array, only the running jobs are requeued, or the failed ones if none runs."
+	cmd.Long += "\nFor a whole array, the command requeues the running jobs. If none is running, it requeues the failed ones."
 	cmd.Flags().BoolVar(&hold, "hold", false, "also put the jobs on hold")
 	cmd.Flags().BoolVar(&withoutFiles, "without-files", false, "let waiting jobs start again without the files that are on unreachable nodes")
 	return cmd

@@ -129,7 +129,7 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 	var within, responseTime time.Duration
 	cmd := &cobra.Command{
 		Use:   "curtail [SITE] --to POWER",
-		Short: "Cap the power of a site, hall or rack now; this can stop jobs as well as miners",
+		Short: "Cap the power of a site, hall or rack now, by stopping miners or jobs",
 		Long: "Cap the power of a site, hall or rack at the meter, now. The work with the\n" +
 			"lowest profit per kilowatt stops first. Jobs that are preempted get time to save\n" +
 			"a checkpoint. A node that loses contact later stops miners to stay within its\n" +

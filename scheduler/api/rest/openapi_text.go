@@ -148,7 +148,7 @@ var httpRoutes = map[string]httpRoute{
 		parameters: []object{{"name": "Last-Event-ID", "in": "header", "type": "string", "description": "accepted and ignored: every connection begins with resync"},
 			{"name": "brief", "in": "query", "type": "boolean", "description": "true: each event has resync in place of the lists"}}},
 	"/api/v1/cluster/snapshot": {id: "Snapshot", summary: "A backup of the cluster, as the file that sluice cluster snapshot save writes.", contentType: "application/octet-stream", schema: object{"type": "file"},
-		parameters: []object{{"name": "history", "in": "query", "type": "boolean", "description": "include the whole history"}}},
+		parameters: []object{{"name": "history", "in": "query", "type": "boolean", "description": "include the history, except its archived part"}}},
 	codePath: {id: "UploadCode", summary: "Stores the body, a tar.gz archive of a folder, and returns the digest for a job's run.code.", contentType: "application/json", post: true,
 		schema: object{"type": "object", "required": []string{"digest"}, "properties": object{"digest": object{"type": "string"}}},
 		parameters: []object{queryParameter("tenant", "the tenant whose jobs may run it; default the caller's only one"),
