@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -250,13 +249,13 @@ func TestTheWorstDays(t *testing.T) {
 	day("a backup is restored", func() {
 		s2.losesPower()
 		s3.losesPower()
-		page := blocksOf(t, "admin/backup-and-recovery.md", "Restore on the old machines", 1)[0]
-		thaw := slices.Index(page, "sluice cluster thaw")
-		for _, command := range page[:thaw] {
+		page := blocksOf(t, "admin/backup-and-recovery.md", "Restore on the old machines", 2)
+		restore, thaw := page[0], page[1]
+		for _, command := range restore {
 			s1.types(strings.Replace(command, "/backup/sluice-2026-11-20", "/root/backup", 1))
 		}
 		s1.shows("sluice node list", "ready")
-		s1.follows(page[thaw:])
+		s1.follows(thaw)
 		runs(s1, 2)
 		s1.changesPolicy("restored")
 	})
