@@ -125,6 +125,7 @@ func TestWatchdogReactsToEachFault(t *testing.T) {
 			// A miner whose port another program took has been started twice by now.
 			own, others := len(startsOf(dir)), len(startsOf(neighbour))
 			say(t, dir, c.answer)
+			defaultWarmup := faulty.Warmup
 			faulty.Warmup = 100 * time.Millisecond // The default has covered a start on a busy machine.
 			s.l.send(private, nil, faulty, other)
 			r := s.l.await("stopped", "n1/0", 5)
@@ -132,6 +133,8 @@ func TestWatchdogReactsToEachFault(t *testing.T) {
 				t.Errorf("stopped: %+v, want %q", r, c.note)
 			}
 			say(t, dir, fewShares)
+			faulty.Warmup = defaultWarmup // With the short one, a slow restart would be a second fault.
+			s.l.send(private, nil, faulty, other)
 			wait.Until(t, "it is started anew", func() bool { return len(startsOf(dir)) > own })
 			if got := startsOf(dir); got[0] != a || got[own] != c.next {
 				t.Errorf("started for %v, want %s and then %s", got, a, c.next)
