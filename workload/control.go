@@ -42,6 +42,8 @@ type Outside struct {
 	Asleep    bool   // It sleeps, and Sluice may not wake it.
 	Contested bool   // Sluice has left its pools to another program.
 	Undone    string // This describes a change that Sluice has lately undone.
+	// UndoneUser is the pool's user that this change had set, if it concerned the pools.
+	UndoneUser string
 	// Stop is why its firmware has stopped it.
 	Stop Finding
 	// Refused has a condition for each setting that it has not taken.

@@ -16,6 +16,8 @@ type DeviceCondition struct {
 	Health Health `json:"health"`
 	// Since is the start by the real clock. A source without a record leaves it 0, and the log enters the time.
 	Since Instant `json:"since,omitempty"`
+	// PoolUser is the user that Sluice has taken out of the machine's pools. Only FaultUndone has one.
+	PoolUser string `json:"pool_user,omitempty"`
 }
 
 // NewCondition returns a condition with the effect that its code has.

@@ -13,11 +13,15 @@ type PoolSlot struct {
 }
 
 // PoolSlots lists an ASIC's pools, the first choice first. It is a text with one line for each slot, so that two lists
-// compare with ==. It is empty if the device has no pools, or if its agent is too old to report them.
+// compare with ==. It is empty for other devices, and if the agent is too old to report them.
 type PoolSlots string
 
-// UnreadSlots stands for a machine that has not shown its pools yet.
-const UnreadSlots PoolSlots = "?"
+const (
+	// UnreadSlots stands for a machine that has not shown its pools yet.
+	UnreadSlots PoolSlots = "?"
+	// BlankSlots stands for a machine that has answered, and shows no pool.
+	BlankSlots PoolSlots = "-"
+)
 
 // These limits bound what a node can put into the log for one machine. The lengths are in bytes.
 const (
@@ -37,7 +41,7 @@ func JoinSlots(slots []PoolSlot) PoolSlots {
 	return PoolSlots(strings.Join(lines, "\n"))
 }
 
-// List returns the slots. It returns none for UnreadSlots.
+// List returns the slots. It returns none for UnreadSlots and BlankSlots.
 func (s PoolSlots) List() []PoolSlot {
 	var slots []PoolSlot
 	for line := range strings.SplitSeq(string(s), "\n") {
@@ -72,12 +76,13 @@ func AccountOf(user string) string {
 type Party string
 
 const (
-	PartyOwner    Party = "owner"    // The policy lists the account for the machine's owner.
-	PartyFormer   Party = "former"   // The policy once listed it for that owner.
-	PartyUnlisted Party = "unlisted" // The policy has never listed it.
+	PartyOwner    Party = "owner"    // The account is allowed for the machine's owner.
+	PartyFormer   Party = "former"   // A Pool or Wallet once had it for that owner.
+	PartyShare    Party = "share"    // It is the host's, in a slot where the customer's contract allows that.
+	PartyUnlisted Party = "unlisted" // It is on no list, and may still be the owner's.
 	PartyHost     Party = "host"     // It is the host's, and the machine is a customer's.
 	PartyCustomer Party = "customer" // It belongs to a customer who does not own the machine.
-	PartyStranger Party = "stranger" // It is unlisted, and has replaced a listed account in one of the host's machines.
+	PartyStranger Party = "stranger" // It is on no list, and counts as somebody else's.
 )
 
 // IsOwner reports whether the account is known to pay the machine's owner.

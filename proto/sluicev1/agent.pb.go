@@ -1050,6 +1050,7 @@ type Device struct {
 	NodeDraw    *NodeDraw              `protobuf:"bytes,90,opt,name=node_draw,json=nodeDraw,proto3" json:"node_draw,omitempty"`             // absent unless the node states or measures its own draw
 	Slots       []*PoolSlot            `protobuf:"bytes,110,rep,name=slots,proto3" json:"slots,omitempty"`                                  // the pools in an ASIC's settings, the first choice first
 	SlotsUnread bool                   `protobuf:"varint,111,opt,name=slots_unread,json=slotsUnread,proto3" json:"slots_unread,omitempty"`  // the ASIC has not shown its pools yet
+	SlotsBlank  bool                   `protobuf:"varint,113,opt,name=slots_blank,json=slotsBlank,proto3" json:"slots_blank,omitempty"`     // the ASIC has answered, and shows no pool
 	PowerRange  *PowerRange            `protobuf:"bytes,112,opt,name=power_range,json=powerRange,proto3" json:"power_range,omitempty"`      // absent if not known
 	Symptoms    uint32                 `protobuf:"varint,120,opt,name=symptoms,proto3" json:"symptoms,omitempty"`                           // those of Sample.symptoms that have lasted
 	// All that is wrong with it. The fields health, note, code and symptoms sum these up, and older agents send only those.
@@ -1263,6 +1264,13 @@ func (x *Device) GetSlotsUnread() bool {
 	return false
 }
 
+func (x *Device) GetSlotsBlank() bool {
+	if x != nil {
+		return x.SlotsBlank
+	}
+	return false
+}
+
 func (x *Device) GetPowerRange() *PowerRange {
 	if x != nil {
 		return x.PowerRange
@@ -1289,8 +1297,9 @@ type DeviceCondition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	Message       string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	Health        string                 `protobuf:"bytes,3,opt,name=health,proto3" json:"health,omitempty"`                   // its effect on work, as in Device.health
-	SinceMs       int64                  `protobuf:"varint,4,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"` // real clock of the node; 0 = the leader enters the time
+	Health        string                 `protobuf:"bytes,3,opt,name=health,proto3" json:"health,omitempty"`                     // its effect on work, as in Device.health
+	SinceMs       int64                  `protobuf:"varint,4,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`   // real clock of the node; 0 = the leader enters the time
+	PoolUser      string                 `protobuf:"bytes,5,opt,name=pool_user,json=poolUser,proto3" json:"pool_user,omitempty"` // for change-undone: the user that the node has taken out of the machine's pools
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1351,6 +1360,13 @@ func (x *DeviceCondition) GetSinceMs() int64 {
 		return x.SinceMs
 	}
 	return 0
+}
+
+func (x *DeviceCondition) GetPoolUser() string {
+	if x != nil {
+		return x.PoolUser
+	}
+	return ""
 }
 
 // PowerRange says which power caps a device takes.
@@ -4101,7 +4117,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\fown_accounts\x18\x01 \x01(\bR\vownAccounts\x12#\n" +
 	"\rpid_namespace\x18\x02 \x01(\bR\fpidNamespace\x12'\n" +
 	"\x0fmount_namespace\x18\x03 \x01(\bR\x0emountNamespace\x12%\n" +
-	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\xe7\x06\n" +
+	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\x88\a\n" +
 	"\x06Device\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12\x12\n" +
@@ -4128,18 +4144,21 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\tfill_work\x18e \x01(\tR\bfillWork\x120\n" +
 	"\tnode_draw\x18Z \x01(\v2\x13.sluice.v1.NodeDrawR\bnodeDraw\x12)\n" +
 	"\x05slots\x18n \x03(\v2\x13.sluice.v1.PoolSlotR\x05slots\x12!\n" +
-	"\fslots_unread\x18o \x01(\bR\vslotsUnread\x126\n" +
+	"\fslots_unread\x18o \x01(\bR\vslotsUnread\x12\x1f\n" +
+	"\vslots_blank\x18q \x01(\bR\n" +
+	"slotsBlank\x126\n" +
 	"\vpower_range\x18p \x01(\v2\x15.sluice.v1.PowerRangeR\n" +
 	"powerRange\x12\x1a\n" +
 	"\bsymptoms\x18x \x01(\rR\bsymptoms\x12;\n" +
 	"\n" +
 	"conditions\x18\x82\x01 \x03(\v2\x1a.sluice.v1.DeviceConditionR\n" +
-	"conditions\"r\n" +
+	"conditions\"\x8f\x01\n" +
 	"\x0fDeviceCondition\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
 	"\x06health\x18\x03 \x01(\tR\x06health\x12\x19\n" +
-	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\"L\n" +
+	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12\x1b\n" +
+	"\tpool_user\x18\x05 \x01(\tR\bpoolUser\"L\n" +
 	"\n" +
 	"PowerRange\x12\x14\n" +
 	"\x05fixed\x18\x01 \x01(\bR\x05fixed\x12\x13\n" +

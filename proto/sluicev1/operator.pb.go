@@ -4016,8 +4016,10 @@ type ListGpusResponse struct {
 	Currency string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The sites with customers' ASICs that replace unknown accounts only because the cluster was upgraded.
 	SitesAdoptingByDefault []string `protobuf:"bytes,3,rep,name=sites_adopting_by_default,json=sitesAdoptingByDefault,proto3" json:"sites_adopting_by_default,omitempty"`
-	unknownFields          protoimpl.UnknownFields
-	sizeCache              protoimpl.SizeCache
+	// The accounts that count as right in every ASIC, because only a Wallet without a Pool, or a Miner, has them.
+	UnassignedAccounts []string `protobuf:"bytes,4,rep,name=unassigned_accounts,json=unassignedAccounts,proto3" json:"unassigned_accounts,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *ListGpusResponse) Reset() {
@@ -4067,6 +4069,13 @@ func (x *ListGpusResponse) GetCurrency() string {
 func (x *ListGpusResponse) GetSitesAdoptingByDefault() []string {
 	if x != nil {
 		return x.SitesAdoptingByDefault
+	}
+	return nil
+}
+
+func (x *ListGpusResponse) GetUnassignedAccounts() []string {
+	if x != nil {
+		return x.UnassignedAccounts
 	}
 	return nil
 }
@@ -4142,10 +4151,11 @@ type Gpu struct {
 	Purpose string      `protobuf:"bytes,170,opt,name=purpose,proto3" json:"purpose,omitempty"`                 // serving | lent, if its job is a service's replica; otherwise empty
 	OwnWork bool        `protobuf:"varint,180,opt,name=own_work,json=ownWork,proto3" json:"own_work,omitempty"` // its job is the owner's own work, which has no price
 	// The account and the worker name for which an ASIC works, or those of its first pool while it rests.
-	Account        string     `protobuf:"bytes,190,opt,name=account,proto3" json:"account,omitempty"`
-	Worker         string     `protobuf:"bytes,191,opt,name=worker,proto3" json:"worker,omitempty"`
-	Pools          []*GpuPool `protobuf:"bytes,192,rep,name=pools,proto3" json:"pools,omitempty"`                                          // the pools in an ASIC's settings, the first choice first
-	AwaitsAdoption bool       `protobuf:"varint,193,opt,name=awaits_adoption,json=awaitsAdoption,proto3" json:"awaits_adoption,omitempty"` // Sluice leaves its pools alone until a person calls AdoptDevices
+	Account           string     `protobuf:"bytes,190,opt,name=account,proto3" json:"account,omitempty"`
+	Worker            string     `protobuf:"bytes,191,opt,name=worker,proto3" json:"worker,omitempty"`
+	Pools             []*GpuPool `protobuf:"bytes,192,rep,name=pools,proto3" json:"pools,omitempty"`                                                   // the pools in an ASIC's settings, the first choice first
+	AwaitsAdoption    bool       `protobuf:"varint,193,opt,name=awaits_adoption,json=awaitsAdoption,proto3" json:"awaits_adoption,omitempty"`          // Sluice leaves its pools alone until a person calls AdoptDevices
+	AccountsUnchecked bool       `protobuf:"varint,194,opt,name=accounts_unchecked,json=accountsUnchecked,proto3" json:"accounts_unchecked,omitempty"` // its owner is a customer without allowed accounts, so it may pay any unknown account
 	// The figures that are out of range now, even if they have not lasted long enough for an incident:
 	// hashrate | temperature | memory-temperature | fan | power | shares | pool.
 	OutOfRange    []string `protobuf:"bytes,200,rep,name=out_of_range,json=outOfRange,proto3" json:"out_of_range,omitempty"`
@@ -4630,6 +4640,13 @@ func (x *Gpu) GetAwaitsAdoption() bool {
 	return false
 }
 
+func (x *Gpu) GetAccountsUnchecked() bool {
+	if x != nil {
+		return x.AccountsUnchecked
+	}
+	return false
+}
+
 func (x *Gpu) GetOutOfRange() []string {
 	if x != nil {
 		return x.OutOfRange
@@ -4787,10 +4804,11 @@ type GpuPool struct {
 	Pool    string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"` // host and port
 	Account string                 `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
 	Worker  string                 `protobuf:"bytes,3,opt,name=worker,proto3" json:"worker,omitempty"`
-	// Whose account it is: owner | former (once listed for the owner) | unlisted, or one of the wrong parties
-	// host | customer | stranger.
+	// Whose account it is: owner | former (once listed for the owner) | share (the host's, by the contract) | unlisted,
+	// or one of the wrong parties host | customer | stranger.
 	Party         string `protobuf:"bytes,4,opt,name=party,proto3" json:"party,omitempty"`
-	Active        bool   `protobuf:"varint,5,opt,name=active,proto3" json:"active,omitempty"` // the machine works for it now
+	Active        bool   `protobuf:"varint,5,opt,name=active,proto3" json:"active,omitempty"`   // the machine works for it now
+	Excused       bool   `protobuf:"varint,6,opt,name=excused,proto3" json:"excused,omitempty"` // the account is unlisted, and raises no incident because the slot had it before the upgrade
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4860,6 +4878,211 @@ func (x *GpuPool) GetActive() bool {
 	return false
 }
 
+func (x *GpuPool) GetExcused() bool {
+	if x != nil {
+		return x.Excused
+	}
+	return false
+}
+
+type AllowAccountsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`     // the customer; empty = the host
+	Accounts      []string               `protobuf:"bytes,2,rep,name=accounts,proto3" json:"accounts,omitempty"` // empty = those of found that are suggested
+	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	Comment       string                 `protobuf:"bytes,4,opt,name=comment,proto3" json:"comment,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AllowAccountsRequest) Reset() {
+	*x = AllowAccountsRequest{}
+	mi := &file_sluice_v1_operator_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AllowAccountsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AllowAccountsRequest) ProtoMessage() {}
+
+func (x *AllowAccountsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_operator_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AllowAccountsRequest.ProtoReflect.Descriptor instead.
+func (*AllowAccountsRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *AllowAccountsRequest) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *AllowAccountsRequest) GetAccounts() []string {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
+}
+
+func (x *AllowAccountsRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *AllowAccountsRequest) GetComment() string {
+	if x != nil {
+		return x.Comment
+	}
+	return ""
+}
+
+type AllowAccountsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Found         []*FoundAccount        `protobuf:"bytes,1,rep,name=found,proto3" json:"found,omitempty"`     // the accounts in the owner's ASICs, the most used first
+	Added         []string               `protobuf:"bytes,2,rep,name=added,proto3" json:"added,omitempty"`     // the accounts that the owner's list gains, or would gain
+	Applied       *ApplyPolicyResponse   `protobuf:"bytes,3,opt,name=applied,proto3" json:"applied,omitempty"` // absent for a dry run, and if nothing is added
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AllowAccountsResponse) Reset() {
+	*x = AllowAccountsResponse{}
+	mi := &file_sluice_v1_operator_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AllowAccountsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AllowAccountsResponse) ProtoMessage() {}
+
+func (x *AllowAccountsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_operator_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AllowAccountsResponse.ProtoReflect.Descriptor instead.
+func (*AllowAccountsResponse) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *AllowAccountsResponse) GetFound() []*FoundAccount {
+	if x != nil {
+		return x.Found
+	}
+	return nil
+}
+
+func (x *AllowAccountsResponse) GetAdded() []string {
+	if x != nil {
+		return x.Added
+	}
+	return nil
+}
+
+func (x *AllowAccountsResponse) GetApplied() *ApplyPolicyResponse {
+	if x != nil {
+		return x.Applied
+	}
+	return nil
+}
+
+// FoundAccount is a pool account that some ASICs of one owner have.
+type FoundAccount struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Account  string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	Machines int64                  `protobuf:"varint,2,opt,name=machines,proto3" json:"machines,omitempty"`
+	// Its standing: allowed | suggested | doubtful (added only if it is named) | foreign (another owner's).
+	Standing      string `protobuf:"bytes,3,opt,name=standing,proto3" json:"standing,omitempty"`
+	Note          string `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"` // the reason for that, in words
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FoundAccount) Reset() {
+	*x = FoundAccount{}
+	mi := &file_sluice_v1_operator_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FoundAccount) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FoundAccount) ProtoMessage() {}
+
+func (x *FoundAccount) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_operator_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FoundAccount.ProtoReflect.Descriptor instead.
+func (*FoundAccount) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *FoundAccount) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *FoundAccount) GetMachines() int64 {
+	if x != nil {
+		return x.Machines
+	}
+	return 0
+}
+
+func (x *FoundAccount) GetStanding() string {
+	if x != nil {
+		return x.Standing
+	}
+	return ""
+}
+
+func (x *FoundAccount) GetNote() string {
+	if x != nil {
+		return x.Note
+	}
+	return ""
+}
+
 // Defies is why a device works, or may, against orders. Power caps count its draw.
 type Defies struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4872,7 +5095,7 @@ type Defies struct {
 
 func (x *Defies) Reset() {
 	*x = Defies{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[48]
+	mi := &file_sluice_v1_operator_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4884,7 +5107,7 @@ func (x *Defies) String() string {
 func (*Defies) ProtoMessage() {}
 
 func (x *Defies) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[48]
+	mi := &file_sluice_v1_operator_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4897,7 +5120,7 @@ func (x *Defies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Defies.ProtoReflect.Descriptor instead.
 func (*Defies) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{48}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Defies) GetCause() string {
@@ -4944,7 +5167,7 @@ type MiningFailure struct {
 
 func (x *MiningFailure) Reset() {
 	*x = MiningFailure{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[49]
+	mi := &file_sluice_v1_operator_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4956,7 +5179,7 @@ func (x *MiningFailure) String() string {
 func (*MiningFailure) ProtoMessage() {}
 
 func (x *MiningFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[49]
+	mi := &file_sluice_v1_operator_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4969,7 +5192,7 @@ func (x *MiningFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MiningFailure.ProtoReflect.Descriptor instead.
 func (*MiningFailure) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{49}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MiningFailure) GetCode() string {
@@ -5081,7 +5304,7 @@ type SubmitJobRequest struct {
 
 func (x *SubmitJobRequest) Reset() {
 	*x = SubmitJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[50]
+	mi := &file_sluice_v1_operator_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5093,7 +5316,7 @@ func (x *SubmitJobRequest) String() string {
 func (*SubmitJobRequest) ProtoMessage() {}
 
 func (x *SubmitJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[50]
+	mi := &file_sluice_v1_operator_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5106,7 +5329,7 @@ func (x *SubmitJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobRequest.ProtoReflect.Descriptor instead.
 func (*SubmitJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{50}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SubmitJobRequest) GetDocument() string {
@@ -5176,7 +5399,7 @@ type SubmitJobResponse struct {
 
 func (x *SubmitJobResponse) Reset() {
 	*x = SubmitJobResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[51]
+	mi := &file_sluice_v1_operator_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5188,7 +5411,7 @@ func (x *SubmitJobResponse) String() string {
 func (*SubmitJobResponse) ProtoMessage() {}
 
 func (x *SubmitJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[51]
+	mi := &file_sluice_v1_operator_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5201,7 +5424,7 @@ func (x *SubmitJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobResponse.ProtoReflect.Descriptor instead.
 func (*SubmitJobResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{51}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SubmitJobResponse) GetId() string {
@@ -5306,7 +5529,7 @@ type ListJobsRequest struct {
 
 func (x *ListJobsRequest) Reset() {
 	*x = ListJobsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[52]
+	mi := &file_sluice_v1_operator_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5318,7 +5541,7 @@ func (x *ListJobsRequest) String() string {
 func (*ListJobsRequest) ProtoMessage() {}
 
 func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[52]
+	mi := &file_sluice_v1_operator_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5331,7 +5554,7 @@ func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsRequest.ProtoReflect.Descriptor instead.
 func (*ListJobsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{52}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListJobsRequest) GetAll() bool {
@@ -5498,7 +5721,7 @@ type ListJobsResponse struct {
 
 func (x *ListJobsResponse) Reset() {
 	*x = ListJobsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[53]
+	mi := &file_sluice_v1_operator_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5510,7 +5733,7 @@ func (x *ListJobsResponse) String() string {
 func (*ListJobsResponse) ProtoMessage() {}
 
 func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[53]
+	mi := &file_sluice_v1_operator_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5523,7 +5746,7 @@ func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsResponse.ProtoReflect.Descriptor instead.
 func (*ListJobsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{53}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListJobsResponse) GetJobs() []*Job {
@@ -5620,7 +5843,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[54]
+	mi := &file_sluice_v1_operator_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5632,7 +5855,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[54]
+	mi := &file_sluice_v1_operator_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5645,7 +5868,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{54}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GetJobRequest) GetId() string {
@@ -5674,7 +5897,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[55]
+	mi := &file_sluice_v1_operator_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5686,7 +5909,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[55]
+	mi := &file_sluice_v1_operator_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5699,7 +5922,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{55}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CancelJobRequest) GetId() string {
@@ -5735,7 +5958,7 @@ type HoldJobRequest struct {
 
 func (x *HoldJobRequest) Reset() {
 	*x = HoldJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[56]
+	mi := &file_sluice_v1_operator_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5747,7 +5970,7 @@ func (x *HoldJobRequest) String() string {
 func (*HoldJobRequest) ProtoMessage() {}
 
 func (x *HoldJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[56]
+	mi := &file_sluice_v1_operator_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5760,7 +5983,7 @@ func (x *HoldJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldJobRequest.ProtoReflect.Descriptor instead.
 func (*HoldJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{56}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *HoldJobRequest) GetId() string {
@@ -5802,7 +6025,7 @@ type ReleaseJobRequest struct {
 
 func (x *ReleaseJobRequest) Reset() {
 	*x = ReleaseJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[57]
+	mi := &file_sluice_v1_operator_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5814,7 +6037,7 @@ func (x *ReleaseJobRequest) String() string {
 func (*ReleaseJobRequest) ProtoMessage() {}
 
 func (x *ReleaseJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[57]
+	mi := &file_sluice_v1_operator_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5827,7 +6050,7 @@ func (x *ReleaseJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseJobRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{57}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ReleaseJobRequest) GetId() string {
@@ -5863,7 +6086,7 @@ type RequeueJobRequest struct {
 
 func (x *RequeueJobRequest) Reset() {
 	*x = RequeueJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[58]
+	mi := &file_sluice_v1_operator_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5875,7 +6098,7 @@ func (x *RequeueJobRequest) String() string {
 func (*RequeueJobRequest) ProtoMessage() {}
 
 func (x *RequeueJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[58]
+	mi := &file_sluice_v1_operator_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5888,7 +6111,7 @@ func (x *RequeueJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueJobRequest.ProtoReflect.Descriptor instead.
 func (*RequeueJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{58}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RequeueJobRequest) GetId() string {
@@ -5941,7 +6164,7 @@ type PreviewStopsRequest struct {
 
 func (x *PreviewStopsRequest) Reset() {
 	*x = PreviewStopsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[59]
+	mi := &file_sluice_v1_operator_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5953,7 +6176,7 @@ func (x *PreviewStopsRequest) String() string {
 func (*PreviewStopsRequest) ProtoMessage() {}
 
 func (x *PreviewStopsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[59]
+	mi := &file_sluice_v1_operator_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5966,7 +6189,7 @@ func (x *PreviewStopsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewStopsRequest.ProtoReflect.Descriptor instead.
 func (*PreviewStopsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{59}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *PreviewStopsRequest) GetDrain() *DrainNodesRequest {
@@ -6072,7 +6295,7 @@ type ChangeJobsRequest struct {
 
 func (x *ChangeJobsRequest) Reset() {
 	*x = ChangeJobsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[60]
+	mi := &file_sluice_v1_operator_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6084,7 +6307,7 @@ func (x *ChangeJobsRequest) String() string {
 func (*ChangeJobsRequest) ProtoMessage() {}
 
 func (x *ChangeJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[60]
+	mi := &file_sluice_v1_operator_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6097,7 +6320,7 @@ func (x *ChangeJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeJobsRequest.ProtoReflect.Descriptor instead.
 func (*ChangeJobsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{60}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ChangeJobsRequest) GetChanges() []*JobChange {
@@ -6143,7 +6366,7 @@ type JobChange struct {
 
 func (x *JobChange) Reset() {
 	*x = JobChange{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[61]
+	mi := &file_sluice_v1_operator_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6155,7 +6378,7 @@ func (x *JobChange) String() string {
 func (*JobChange) ProtoMessage() {}
 
 func (x *JobChange) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[61]
+	mi := &file_sluice_v1_operator_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6168,7 +6391,7 @@ func (x *JobChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChange.ProtoReflect.Descriptor instead.
 func (*JobChange) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{61}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *JobChange) GetUpdate() *UpdateJobRequest {
@@ -6222,7 +6445,7 @@ type ChangeJobsResponse struct {
 
 func (x *ChangeJobsResponse) Reset() {
 	*x = ChangeJobsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[62]
+	mi := &file_sluice_v1_operator_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6234,7 +6457,7 @@ func (x *ChangeJobsResponse) String() string {
 func (*ChangeJobsResponse) ProtoMessage() {}
 
 func (x *ChangeJobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[62]
+	mi := &file_sluice_v1_operator_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6247,7 +6470,7 @@ func (x *ChangeJobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeJobsResponse.ProtoReflect.Descriptor instead.
 func (*ChangeJobsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{62}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ChangeJobsResponse) GetResults() []*JobChangeResult {
@@ -6268,7 +6491,7 @@ type JobChangeResult struct {
 
 func (x *JobChangeResult) Reset() {
 	*x = JobChangeResult{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[63]
+	mi := &file_sluice_v1_operator_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6280,7 +6503,7 @@ func (x *JobChangeResult) String() string {
 func (*JobChangeResult) ProtoMessage() {}
 
 func (x *JobChangeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[63]
+	mi := &file_sluice_v1_operator_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6293,7 +6516,7 @@ func (x *JobChangeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChangeResult.ProtoReflect.Descriptor instead.
 func (*JobChangeResult) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{63}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *JobChangeResult) GetJob() *Job {
@@ -6331,7 +6554,7 @@ type JobChangeRefusal struct {
 
 func (x *JobChangeRefusal) Reset() {
 	*x = JobChangeRefusal{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[64]
+	mi := &file_sluice_v1_operator_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6343,7 +6566,7 @@ func (x *JobChangeRefusal) String() string {
 func (*JobChangeRefusal) ProtoMessage() {}
 
 func (x *JobChangeRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[64]
+	mi := &file_sluice_v1_operator_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6356,7 +6579,7 @@ func (x *JobChangeRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChangeRefusal.ProtoReflect.Descriptor instead.
 func (*JobChangeRefusal) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{64}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *JobChangeRefusal) GetKind() string {
@@ -6418,7 +6641,7 @@ type UpdateJobRequest struct {
 
 func (x *UpdateJobRequest) Reset() {
 	*x = UpdateJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[65]
+	mi := &file_sluice_v1_operator_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6430,7 +6653,7 @@ func (x *UpdateJobRequest) String() string {
 func (*UpdateJobRequest) ProtoMessage() {}
 
 func (x *UpdateJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[65]
+	mi := &file_sluice_v1_operator_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6443,7 +6666,7 @@ func (x *UpdateJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateJobRequest.ProtoReflect.Descriptor instead.
 func (*UpdateJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{65}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *UpdateJobRequest) GetId() string {
@@ -6562,7 +6785,7 @@ type JobConditions struct {
 
 func (x *JobConditions) Reset() {
 	*x = JobConditions{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[66]
+	mi := &file_sluice_v1_operator_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6574,7 +6797,7 @@ func (x *JobConditions) String() string {
 func (*JobConditions) ProtoMessage() {}
 
 func (x *JobConditions) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[66]
+	mi := &file_sluice_v1_operator_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6587,7 +6810,7 @@ func (x *JobConditions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobConditions.ProtoReflect.Descriptor instead.
 func (*JobConditions) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{66}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *JobConditions) GetConditions() []*JobCondition {
@@ -6617,7 +6840,7 @@ type JobCondition struct {
 
 func (x *JobCondition) Reset() {
 	*x = JobCondition{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[67]
+	mi := &file_sluice_v1_operator_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6629,7 +6852,7 @@ func (x *JobCondition) String() string {
 func (*JobCondition) ProtoMessage() {}
 
 func (x *JobCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[67]
+	mi := &file_sluice_v1_operator_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6642,7 +6865,7 @@ func (x *JobCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobCondition.ProtoReflect.Descriptor instead.
 func (*JobCondition) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{67}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *JobCondition) GetJob() string {
@@ -6738,7 +6961,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[68]
+	mi := &file_sluice_v1_operator_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6750,7 +6973,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[68]
+	mi := &file_sluice_v1_operator_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6763,7 +6986,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{68}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Job) GetId() string {
@@ -7061,7 +7284,7 @@ type StartTrial struct {
 
 func (x *StartTrial) Reset() {
 	*x = StartTrial{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[69]
+	mi := &file_sluice_v1_operator_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7073,7 +7296,7 @@ func (x *StartTrial) String() string {
 func (*StartTrial) ProtoMessage() {}
 
 func (x *StartTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[69]
+	mi := &file_sluice_v1_operator_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7086,7 +7309,7 @@ func (x *StartTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartTrial.ProtoReflect.Descriptor instead.
 func (*StartTrial) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{69}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StartTrial) GetStarts() bool {
@@ -7145,7 +7368,7 @@ type ImagePull struct {
 
 func (x *ImagePull) Reset() {
 	*x = ImagePull{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[70]
+	mi := &file_sluice_v1_operator_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7157,7 +7380,7 @@ func (x *ImagePull) String() string {
 func (*ImagePull) ProtoMessage() {}
 
 func (x *ImagePull) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[70]
+	mi := &file_sluice_v1_operator_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7170,7 +7393,7 @@ func (x *ImagePull) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImagePull.ProtoReflect.Descriptor instead.
 func (*ImagePull) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{70}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ImagePull) GetNode() string {
@@ -7218,7 +7441,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[71]
+	mi := &file_sluice_v1_operator_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7230,7 +7453,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[71]
+	mi := &file_sluice_v1_operator_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7243,7 +7466,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{71}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Checkpoint) GetAttempt() int32 {
@@ -7315,7 +7538,7 @@ type LostWork struct {
 
 func (x *LostWork) Reset() {
 	*x = LostWork{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[72]
+	mi := &file_sluice_v1_operator_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7327,7 +7550,7 @@ func (x *LostWork) String() string {
 func (*LostWork) ProtoMessage() {}
 
 func (x *LostWork) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[72]
+	mi := &file_sluice_v1_operator_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7340,7 +7563,7 @@ func (x *LostWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostWork.ProtoReflect.Descriptor instead.
 func (*LostWork) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{72}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *LostWork) GetDeviceMs() int64 {
@@ -7387,7 +7610,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[73]
+	mi := &file_sluice_v1_operator_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7399,7 +7622,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[73]
+	mi := &file_sluice_v1_operator_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7412,7 +7635,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{73}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Attempt) GetNumber() int32 {
@@ -7536,7 +7759,7 @@ type Spent struct {
 
 func (x *Spent) Reset() {
 	*x = Spent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[74]
+	mi := &file_sluice_v1_operator_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7548,7 +7771,7 @@ func (x *Spent) String() string {
 func (*Spent) ProtoMessage() {}
 
 func (x *Spent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[74]
+	mi := &file_sluice_v1_operator_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7561,7 +7784,7 @@ func (x *Spent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spent.ProtoReflect.Descriptor instead.
 func (*Spent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{74}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Spent) GetDeviceMs() int64 {
@@ -7628,7 +7851,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[75]
+	mi := &file_sluice_v1_operator_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7640,7 +7863,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[75]
+	mi := &file_sluice_v1_operator_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7653,7 +7876,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{75}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Progress) GetStep() int64 {
@@ -7717,7 +7940,7 @@ type JobLogsRequest struct {
 
 func (x *JobLogsRequest) Reset() {
 	*x = JobLogsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[76]
+	mi := &file_sluice_v1_operator_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7729,7 +7952,7 @@ func (x *JobLogsRequest) String() string {
 func (*JobLogsRequest) ProtoMessage() {}
 
 func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[76]
+	mi := &file_sluice_v1_operator_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7742,7 +7965,7 @@ func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsRequest.ProtoReflect.Descriptor instead.
 func (*JobLogsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{76}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *JobLogsRequest) GetId() string {
@@ -7808,7 +8031,7 @@ type JobLogsResponse struct {
 
 func (x *JobLogsResponse) Reset() {
 	*x = JobLogsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[77]
+	mi := &file_sluice_v1_operator_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7820,7 +8043,7 @@ func (x *JobLogsResponse) String() string {
 func (*JobLogsResponse) ProtoMessage() {}
 
 func (x *JobLogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[77]
+	mi := &file_sluice_v1_operator_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7833,7 +8056,7 @@ func (x *JobLogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsResponse.ProtoReflect.Descriptor instead.
 func (*JobLogsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{77}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *JobLogsResponse) GetData() []byte {
@@ -7875,7 +8098,7 @@ type GpuCooling struct {
 
 func (x *GpuCooling) Reset() {
 	*x = GpuCooling{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[78]
+	mi := &file_sluice_v1_operator_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7887,7 +8110,7 @@ func (x *GpuCooling) String() string {
 func (*GpuCooling) ProtoMessage() {}
 
 func (x *GpuCooling) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[78]
+	mi := &file_sluice_v1_operator_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7900,7 +8123,7 @@ func (x *GpuCooling) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuCooling.ProtoReflect.Descriptor instead.
 func (*GpuCooling) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{78}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *GpuCooling) GetFanPercent() int64 {
@@ -7942,7 +8165,7 @@ type GpuLogsRequest struct {
 
 func (x *GpuLogsRequest) Reset() {
 	*x = GpuLogsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[79]
+	mi := &file_sluice_v1_operator_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7954,7 +8177,7 @@ func (x *GpuLogsRequest) String() string {
 func (*GpuLogsRequest) ProtoMessage() {}
 
 func (x *GpuLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[79]
+	mi := &file_sluice_v1_operator_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7967,7 +8190,7 @@ func (x *GpuLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuLogsRequest.ProtoReflect.Descriptor instead.
 func (*GpuLogsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{79}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *GpuLogsRequest) GetId() string {
@@ -8027,7 +8250,7 @@ type GpuLogsResponse struct {
 
 func (x *GpuLogsResponse) Reset() {
 	*x = GpuLogsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[80]
+	mi := &file_sluice_v1_operator_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8039,7 +8262,7 @@ func (x *GpuLogsResponse) String() string {
 func (*GpuLogsResponse) ProtoMessage() {}
 
 func (x *GpuLogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[80]
+	mi := &file_sluice_v1_operator_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8052,7 +8275,7 @@ func (x *GpuLogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuLogsResponse.ProtoReflect.Descriptor instead.
 func (*GpuLogsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{80}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *GpuLogsResponse) GetData() []byte {
@@ -8102,7 +8325,7 @@ type ExplainGpuRequest struct {
 
 func (x *ExplainGpuRequest) Reset() {
 	*x = ExplainGpuRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[81]
+	mi := &file_sluice_v1_operator_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8114,7 +8337,7 @@ func (x *ExplainGpuRequest) String() string {
 func (*ExplainGpuRequest) ProtoMessage() {}
 
 func (x *ExplainGpuRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[81]
+	mi := &file_sluice_v1_operator_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8127,7 +8350,7 @@ func (x *ExplainGpuRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainGpuRequest.ProtoReflect.Descriptor instead.
 func (*ExplainGpuRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{81}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ExplainGpuRequest) GetId() string {
@@ -8170,7 +8393,7 @@ type GpuExplanation struct {
 
 func (x *GpuExplanation) Reset() {
 	*x = GpuExplanation{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[82]
+	mi := &file_sluice_v1_operator_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8182,7 +8405,7 @@ func (x *GpuExplanation) String() string {
 func (*GpuExplanation) ProtoMessage() {}
 
 func (x *GpuExplanation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[82]
+	mi := &file_sluice_v1_operator_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8195,7 +8418,7 @@ func (x *GpuExplanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuExplanation.ProtoReflect.Descriptor instead.
 func (*GpuExplanation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{82}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *GpuExplanation) GetGpu() *Gpu {
@@ -8340,7 +8563,7 @@ type Breakdown struct {
 
 func (x *Breakdown) Reset() {
 	*x = Breakdown{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[83]
+	mi := &file_sluice_v1_operator_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8352,7 +8575,7 @@ func (x *Breakdown) String() string {
 func (*Breakdown) ProtoMessage() {}
 
 func (x *Breakdown) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[83]
+	mi := &file_sluice_v1_operator_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8365,7 +8588,7 @@ func (x *Breakdown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Breakdown.ProtoReflect.Descriptor instead.
 func (*Breakdown) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{83}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Breakdown) GetGross() int64 {
@@ -8481,7 +8704,7 @@ type Alternative struct {
 
 func (x *Alternative) Reset() {
 	*x = Alternative{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[84]
+	mi := &file_sluice_v1_operator_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8493,7 +8716,7 @@ func (x *Alternative) String() string {
 func (*Alternative) ProtoMessage() {}
 
 func (x *Alternative) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[84]
+	mi := &file_sluice_v1_operator_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8506,7 +8729,7 @@ func (x *Alternative) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alternative.ProtoReflect.Descriptor instead.
 func (*Alternative) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{84}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Alternative) GetUse() string {
@@ -8567,7 +8790,7 @@ type ExplainJobRequest struct {
 
 func (x *ExplainJobRequest) Reset() {
 	*x = ExplainJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[85]
+	mi := &file_sluice_v1_operator_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8579,7 +8802,7 @@ func (x *ExplainJobRequest) String() string {
 func (*ExplainJobRequest) ProtoMessage() {}
 
 func (x *ExplainJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[85]
+	mi := &file_sluice_v1_operator_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8592,7 +8815,7 @@ func (x *ExplainJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainJobRequest.ProtoReflect.Descriptor instead.
 func (*ExplainJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{85}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ExplainJobRequest) GetId() string {
@@ -8624,7 +8847,7 @@ type JobExplanation struct {
 
 func (x *JobExplanation) Reset() {
 	*x = JobExplanation{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[86]
+	mi := &file_sluice_v1_operator_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8636,7 +8859,7 @@ func (x *JobExplanation) String() string {
 func (*JobExplanation) ProtoMessage() {}
 
 func (x *JobExplanation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[86]
+	mi := &file_sluice_v1_operator_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8649,7 +8872,7 @@ func (x *JobExplanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobExplanation.ProtoReflect.Descriptor instead.
 func (*JobExplanation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{86}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *JobExplanation) GetJob() *Job {
@@ -8764,7 +8987,7 @@ type ListPoliciesRequest struct {
 
 func (x *ListPoliciesRequest) Reset() {
 	*x = ListPoliciesRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[87]
+	mi := &file_sluice_v1_operator_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8776,7 +8999,7 @@ func (x *ListPoliciesRequest) String() string {
 func (*ListPoliciesRequest) ProtoMessage() {}
 
 func (x *ListPoliciesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[87]
+	mi := &file_sluice_v1_operator_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8789,7 +9012,7 @@ func (x *ListPoliciesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPoliciesRequest.ProtoReflect.Descriptor instead.
 func (*ListPoliciesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{87}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ListPoliciesRequest) GetKind() string {
@@ -8849,7 +9072,7 @@ type ListPoliciesResponse struct {
 
 func (x *ListPoliciesResponse) Reset() {
 	*x = ListPoliciesResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[88]
+	mi := &file_sluice_v1_operator_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8861,7 +9084,7 @@ func (x *ListPoliciesResponse) String() string {
 func (*ListPoliciesResponse) ProtoMessage() {}
 
 func (x *ListPoliciesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[88]
+	mi := &file_sluice_v1_operator_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8874,7 +9097,7 @@ func (x *ListPoliciesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPoliciesResponse.ProtoReflect.Descriptor instead.
 func (*ListPoliciesResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{88}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ListPoliciesResponse) GetPolicies() []*Policy {
@@ -8944,7 +9167,7 @@ type ContractPeriod struct {
 
 func (x *ContractPeriod) Reset() {
 	*x = ContractPeriod{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[89]
+	mi := &file_sluice_v1_operator_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8956,7 +9179,7 @@ func (x *ContractPeriod) String() string {
 func (*ContractPeriod) ProtoMessage() {}
 
 func (x *ContractPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[89]
+	mi := &file_sluice_v1_operator_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8969,7 +9192,7 @@ func (x *ContractPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractPeriod.ProtoReflect.Descriptor instead.
 func (*ContractPeriod) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{89}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ContractPeriod) GetSite() string {
@@ -9045,7 +9268,7 @@ type PolicySchema struct {
 
 func (x *PolicySchema) Reset() {
 	*x = PolicySchema{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	mi := &file_sluice_v1_operator_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9057,7 +9280,7 @@ func (x *PolicySchema) String() string {
 func (*PolicySchema) ProtoMessage() {}
 
 func (x *PolicySchema) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	mi := &file_sluice_v1_operator_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9070,7 +9293,7 @@ func (x *PolicySchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicySchema.ProtoReflect.Descriptor instead.
 func (*PolicySchema) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{90}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *PolicySchema) GetKinds() []*KindSchema {
@@ -9091,7 +9314,7 @@ type KindSchema struct {
 
 func (x *KindSchema) Reset() {
 	*x = KindSchema{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[91]
+	mi := &file_sluice_v1_operator_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9103,7 +9326,7 @@ func (x *KindSchema) String() string {
 func (*KindSchema) ProtoMessage() {}
 
 func (x *KindSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[91]
+	mi := &file_sluice_v1_operator_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9116,7 +9339,7 @@ func (x *KindSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KindSchema.ProtoReflect.Descriptor instead.
 func (*KindSchema) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{91}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *KindSchema) GetName() string {
@@ -9158,7 +9381,7 @@ type KeySchema struct {
 
 func (x *KeySchema) Reset() {
 	*x = KeySchema{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[92]
+	mi := &file_sluice_v1_operator_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9170,7 +9393,7 @@ func (x *KeySchema) String() string {
 func (*KeySchema) ProtoMessage() {}
 
 func (x *KeySchema) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[92]
+	mi := &file_sluice_v1_operator_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9183,7 +9406,7 @@ func (x *KeySchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeySchema.ProtoReflect.Descriptor instead.
 func (*KeySchema) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{92}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *KeySchema) GetPath() string {
@@ -9267,7 +9490,7 @@ type LimitsPreview struct {
 
 func (x *LimitsPreview) Reset() {
 	*x = LimitsPreview{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[93]
+	mi := &file_sluice_v1_operator_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9279,7 +9502,7 @@ func (x *LimitsPreview) String() string {
 func (*LimitsPreview) ProtoMessage() {}
 
 func (x *LimitsPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[93]
+	mi := &file_sluice_v1_operator_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9292,7 +9515,7 @@ func (x *LimitsPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsPreview.ProtoReflect.Descriptor instead.
 func (*LimitsPreview) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{93}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *LimitsPreview) GetJobs() int32 {
@@ -9325,7 +9548,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[94]
+	mi := &file_sluice_v1_operator_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9337,7 +9560,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[94]
+	mi := &file_sluice_v1_operator_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9350,7 +9573,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{94}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Policy) GetKind() string {
@@ -9423,7 +9646,7 @@ type PoolUse struct {
 
 func (x *PoolUse) Reset() {
 	*x = PoolUse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[95]
+	mi := &file_sluice_v1_operator_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9435,7 +9658,7 @@ func (x *PoolUse) String() string {
 func (*PoolUse) ProtoMessage() {}
 
 func (x *PoolUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[95]
+	mi := &file_sluice_v1_operator_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9448,7 +9671,7 @@ func (x *PoolUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolUse.ProtoReflect.Descriptor instead.
 func (*PoolUse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{95}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *PoolUse) GetCoin() string {
@@ -9503,7 +9726,7 @@ type CheckPoolRequest struct {
 
 func (x *CheckPoolRequest) Reset() {
 	*x = CheckPoolRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[96]
+	mi := &file_sluice_v1_operator_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9515,7 +9738,7 @@ func (x *CheckPoolRequest) String() string {
 func (*CheckPoolRequest) ProtoMessage() {}
 
 func (x *CheckPoolRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[96]
+	mi := &file_sluice_v1_operator_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9528,7 +9751,7 @@ func (x *CheckPoolRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckPoolRequest.ProtoReflect.Descriptor instead.
 func (*CheckPoolRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{96}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *CheckPoolRequest) GetName() string {
@@ -9554,7 +9777,7 @@ type CheckPoolResponse struct {
 
 func (x *CheckPoolResponse) Reset() {
 	*x = CheckPoolResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[97]
+	mi := &file_sluice_v1_operator_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9566,7 +9789,7 @@ func (x *CheckPoolResponse) String() string {
 func (*CheckPoolResponse) ProtoMessage() {}
 
 func (x *CheckPoolResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[97]
+	mi := &file_sluice_v1_operator_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9579,7 +9802,7 @@ func (x *CheckPoolResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckPoolResponse.ProtoReflect.Descriptor instead.
 func (*CheckPoolResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{97}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *CheckPoolResponse) GetLogins() []*PoolLogin {
@@ -9599,7 +9822,7 @@ type PoolLogin struct {
 
 func (x *PoolLogin) Reset() {
 	*x = PoolLogin{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[98]
+	mi := &file_sluice_v1_operator_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9611,7 +9834,7 @@ func (x *PoolLogin) String() string {
 func (*PoolLogin) ProtoMessage() {}
 
 func (x *PoolLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[98]
+	mi := &file_sluice_v1_operator_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9624,7 +9847,7 @@ func (x *PoolLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolLogin.ProtoReflect.Descriptor instead.
 func (*PoolLogin) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{98}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *PoolLogin) GetEndpoint() string {
@@ -9653,7 +9876,7 @@ type PlanPolicyRequest struct {
 
 func (x *PlanPolicyRequest) Reset() {
 	*x = PlanPolicyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[99]
+	mi := &file_sluice_v1_operator_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9665,7 +9888,7 @@ func (x *PlanPolicyRequest) String() string {
 func (*PlanPolicyRequest) ProtoMessage() {}
 
 func (x *PlanPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[99]
+	mi := &file_sluice_v1_operator_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9678,7 +9901,7 @@ func (x *PlanPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanPolicyRequest.ProtoReflect.Descriptor instead.
 func (*PlanPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{99}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *PlanPolicyRequest) GetDocument() string {
@@ -9723,7 +9946,7 @@ type ApplyPolicyRequest struct {
 
 func (x *ApplyPolicyRequest) Reset() {
 	*x = ApplyPolicyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[100]
+	mi := &file_sluice_v1_operator_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9735,7 +9958,7 @@ func (x *ApplyPolicyRequest) String() string {
 func (*ApplyPolicyRequest) ProtoMessage() {}
 
 func (x *ApplyPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[100]
+	mi := &file_sluice_v1_operator_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9748,7 +9971,7 @@ func (x *ApplyPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPolicyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{100}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ApplyPolicyRequest) GetDocument() string {
@@ -9818,7 +10041,7 @@ type ApplyPolicyResponse struct {
 
 func (x *ApplyPolicyResponse) Reset() {
 	*x = ApplyPolicyResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[101]
+	mi := &file_sluice_v1_operator_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9830,7 +10053,7 @@ func (x *ApplyPolicyResponse) String() string {
 func (*ApplyPolicyResponse) ProtoMessage() {}
 
 func (x *ApplyPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[101]
+	mi := &file_sluice_v1_operator_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9843,7 +10066,7 @@ func (x *ApplyPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPolicyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{101}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ApplyPolicyResponse) GetRevision() int64 {
@@ -9932,7 +10155,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	mi := &file_sluice_v1_operator_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9944,7 +10167,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	mi := &file_sluice_v1_operator_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9957,7 +10180,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{102}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Proposal) GetId() string {
@@ -10060,7 +10283,7 @@ type ListProposalsRequest struct {
 
 func (x *ListProposalsRequest) Reset() {
 	*x = ListProposalsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[103]
+	mi := &file_sluice_v1_operator_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10072,7 +10295,7 @@ func (x *ListProposalsRequest) String() string {
 func (*ListProposalsRequest) ProtoMessage() {}
 
 func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[103]
+	mi := &file_sluice_v1_operator_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10085,7 +10308,7 @@ func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsRequest.ProtoReflect.Descriptor instead.
 func (*ListProposalsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{103}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ListProposalsRequest) GetId() string {
@@ -10104,7 +10327,7 @@ type ListProposalsResponse struct {
 
 func (x *ListProposalsResponse) Reset() {
 	*x = ListProposalsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[104]
+	mi := &file_sluice_v1_operator_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10116,7 +10339,7 @@ func (x *ListProposalsResponse) String() string {
 func (*ListProposalsResponse) ProtoMessage() {}
 
 func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[104]
+	mi := &file_sluice_v1_operator_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10129,7 +10352,7 @@ func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsResponse.ProtoReflect.Descriptor instead.
 func (*ListProposalsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{104}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ListProposalsResponse) GetProposals() []*Proposal {
@@ -10151,7 +10374,7 @@ type JudgeProposalRequest struct {
 
 func (x *JudgeProposalRequest) Reset() {
 	*x = JudgeProposalRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[105]
+	mi := &file_sluice_v1_operator_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10163,7 +10386,7 @@ func (x *JudgeProposalRequest) String() string {
 func (*JudgeProposalRequest) ProtoMessage() {}
 
 func (x *JudgeProposalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[105]
+	mi := &file_sluice_v1_operator_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10176,7 +10399,7 @@ func (x *JudgeProposalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeProposalRequest.ProtoReflect.Descriptor instead.
 func (*JudgeProposalRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{105}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *JudgeProposalRequest) GetId() string {
@@ -10219,7 +10442,7 @@ type PolicyChange struct {
 
 func (x *PolicyChange) Reset() {
 	*x = PolicyChange{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[106]
+	mi := &file_sluice_v1_operator_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10231,7 +10454,7 @@ func (x *PolicyChange) String() string {
 func (*PolicyChange) ProtoMessage() {}
 
 func (x *PolicyChange) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[106]
+	mi := &file_sluice_v1_operator_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10244,7 +10467,7 @@ func (x *PolicyChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyChange.ProtoReflect.Descriptor instead.
 func (*PolicyChange) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{106}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *PolicyChange) GetKind() string {
@@ -10316,7 +10539,7 @@ type PolicyPlan struct {
 
 func (x *PolicyPlan) Reset() {
 	*x = PolicyPlan{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[107]
+	mi := &file_sluice_v1_operator_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10328,7 +10551,7 @@ func (x *PolicyPlan) String() string {
 func (*PolicyPlan) ProtoMessage() {}
 
 func (x *PolicyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[107]
+	mi := &file_sluice_v1_operator_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10341,7 +10564,7 @@ func (x *PolicyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyPlan.ProtoReflect.Descriptor instead.
 func (*PolicyPlan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{107}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *PolicyPlan) GetCheckIndex() int64 {
@@ -10574,7 +10797,7 @@ type PlannedEffect struct {
 
 func (x *PlannedEffect) Reset() {
 	*x = PlannedEffect{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[108]
+	mi := &file_sluice_v1_operator_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10586,7 +10809,7 @@ func (x *PlannedEffect) String() string {
 func (*PlannedEffect) ProtoMessage() {}
 
 func (x *PlannedEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[108]
+	mi := &file_sluice_v1_operator_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10599,7 +10822,7 @@ func (x *PlannedEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedEffect.ProtoReflect.Descriptor instead.
 func (*PlannedEffect) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{108}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *PlannedEffect) GetKind() string {
@@ -10678,7 +10901,7 @@ type PlannedOrder struct {
 
 func (x *PlannedOrder) Reset() {
 	*x = PlannedOrder{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[109]
+	mi := &file_sluice_v1_operator_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10690,7 +10913,7 @@ func (x *PlannedOrder) String() string {
 func (*PlannedOrder) ProtoMessage() {}
 
 func (x *PlannedOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[109]
+	mi := &file_sluice_v1_operator_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10703,7 +10926,7 @@ func (x *PlannedOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedOrder.ProtoReflect.Descriptor instead.
 func (*PlannedOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{109}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *PlannedOrder) GetUse() string {
@@ -10747,7 +10970,7 @@ type PreviewLine struct {
 
 func (x *PreviewLine) Reset() {
 	*x = PreviewLine{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[110]
+	mi := &file_sluice_v1_operator_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10759,7 +10982,7 @@ func (x *PreviewLine) String() string {
 func (*PreviewLine) ProtoMessage() {}
 
 func (x *PreviewLine) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[110]
+	mi := &file_sluice_v1_operator_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10772,7 +10995,7 @@ func (x *PreviewLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewLine.ProtoReflect.Descriptor instead.
 func (*PreviewLine) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{110}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *PreviewLine) GetLabel() string {
@@ -10822,7 +11045,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[111]
+	mi := &file_sluice_v1_operator_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10834,7 +11057,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[111]
+	mi := &file_sluice_v1_operator_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10847,7 +11070,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{111}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *PlannedMove) GetDevices() int64 {
@@ -10887,7 +11110,7 @@ type GetTimelineRequest struct {
 
 func (x *GetTimelineRequest) Reset() {
 	*x = GetTimelineRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[112]
+	mi := &file_sluice_v1_operator_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10899,7 +11122,7 @@ func (x *GetTimelineRequest) String() string {
 func (*GetTimelineRequest) ProtoMessage() {}
 
 func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[112]
+	mi := &file_sluice_v1_operator_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10912,7 +11135,7 @@ func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTimelineRequest.ProtoReflect.Descriptor instead.
 func (*GetTimelineRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{112}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *GetTimelineRequest) GetHours() int64 {
@@ -10935,7 +11158,7 @@ type Timeline struct {
 
 func (x *Timeline) Reset() {
 	*x = Timeline{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[113]
+	mi := &file_sluice_v1_operator_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10947,7 +11170,7 @@ func (x *Timeline) String() string {
 func (*Timeline) ProtoMessage() {}
 
 func (x *Timeline) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[113]
+	mi := &file_sluice_v1_operator_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10960,7 +11183,7 @@ func (x *Timeline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timeline.ProtoReflect.Descriptor instead.
 func (*Timeline) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{113}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Timeline) GetFromMs() int64 {
@@ -11008,7 +11231,7 @@ type DeviceTimeline struct {
 
 func (x *DeviceTimeline) Reset() {
 	*x = DeviceTimeline{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[114]
+	mi := &file_sluice_v1_operator_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11020,7 +11243,7 @@ func (x *DeviceTimeline) String() string {
 func (*DeviceTimeline) ProtoMessage() {}
 
 func (x *DeviceTimeline) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[114]
+	mi := &file_sluice_v1_operator_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11033,7 +11256,7 @@ func (x *DeviceTimeline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceTimeline.ProtoReflect.Descriptor instead.
 func (*DeviceTimeline) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{114}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *DeviceTimeline) GetId() string {
@@ -11072,7 +11295,7 @@ type Interval struct {
 
 func (x *Interval) Reset() {
 	*x = Interval{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[115]
+	mi := &file_sluice_v1_operator_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11084,7 +11307,7 @@ func (x *Interval) String() string {
 func (*Interval) ProtoMessage() {}
 
 func (x *Interval) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[115]
+	mi := &file_sluice_v1_operator_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11097,7 +11320,7 @@ func (x *Interval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Interval.ProtoReflect.Descriptor instead.
 func (*Interval) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{115}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Interval) GetFromMs() int64 {
@@ -11196,7 +11419,7 @@ type PriceStep struct {
 
 func (x *PriceStep) Reset() {
 	*x = PriceStep{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[116]
+	mi := &file_sluice_v1_operator_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11208,7 +11431,7 @@ func (x *PriceStep) String() string {
 func (*PriceStep) ProtoMessage() {}
 
 func (x *PriceStep) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[116]
+	mi := &file_sluice_v1_operator_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11221,7 +11444,7 @@ func (x *PriceStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceStep.ProtoReflect.Descriptor instead.
 func (*PriceStep) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{116}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *PriceStep) GetAtMs() int64 {
@@ -11263,7 +11486,7 @@ type GetFleetRequest struct {
 
 func (x *GetFleetRequest) Reset() {
 	*x = GetFleetRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[117]
+	mi := &file_sluice_v1_operator_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11275,7 +11498,7 @@ func (x *GetFleetRequest) String() string {
 func (*GetFleetRequest) ProtoMessage() {}
 
 func (x *GetFleetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[117]
+	mi := &file_sluice_v1_operator_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11288,7 +11511,7 @@ func (x *GetFleetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetFleetRequest.ProtoReflect.Descriptor instead.
 func (*GetFleetRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{117}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *GetFleetRequest) GetNodes() []string {
@@ -11309,7 +11532,7 @@ type Fleet struct {
 
 func (x *Fleet) Reset() {
 	*x = Fleet{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[118]
+	mi := &file_sluice_v1_operator_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11321,7 +11544,7 @@ func (x *Fleet) String() string {
 func (*Fleet) ProtoMessage() {}
 
 func (x *Fleet) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[118]
+	mi := &file_sluice_v1_operator_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11334,7 +11557,7 @@ func (x *Fleet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fleet.ProtoReflect.Descriptor instead.
 func (*Fleet) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{118}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Fleet) GetRows() []*FleetRow {
@@ -11376,7 +11599,7 @@ type PlaceMoney struct {
 
 func (x *PlaceMoney) Reset() {
 	*x = PlaceMoney{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[119]
+	mi := &file_sluice_v1_operator_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11388,7 +11611,7 @@ func (x *PlaceMoney) String() string {
 func (*PlaceMoney) ProtoMessage() {}
 
 func (x *PlaceMoney) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[119]
+	mi := &file_sluice_v1_operator_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11401,7 +11624,7 @@ func (x *PlaceMoney) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceMoney.ProtoReflect.Descriptor instead.
 func (*PlaceMoney) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{119}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *PlaceMoney) GetPath() string {
@@ -11494,7 +11717,7 @@ type FleetRow struct {
 
 func (x *FleetRow) Reset() {
 	*x = FleetRow{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[120]
+	mi := &file_sluice_v1_operator_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11506,7 +11729,7 @@ func (x *FleetRow) String() string {
 func (*FleetRow) ProtoMessage() {}
 
 func (x *FleetRow) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[120]
+	mi := &file_sluice_v1_operator_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11519,7 +11742,7 @@ func (x *FleetRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetRow.ProtoReflect.Descriptor instead.
 func (*FleetRow) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{120}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *FleetRow) GetSite() string {
@@ -11662,7 +11885,7 @@ type GetFleetPastRequest struct {
 
 func (x *GetFleetPastRequest) Reset() {
 	*x = GetFleetPastRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[121]
+	mi := &file_sluice_v1_operator_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11674,7 +11897,7 @@ func (x *GetFleetPastRequest) String() string {
 func (*GetFleetPastRequest) ProtoMessage() {}
 
 func (x *GetFleetPastRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[121]
+	mi := &file_sluice_v1_operator_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11687,7 +11910,7 @@ func (x *GetFleetPastRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetFleetPastRequest.ProtoReflect.Descriptor instead.
 func (*GetFleetPastRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{121}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *GetFleetPastRequest) GetHours() int64 {
@@ -11739,7 +11962,7 @@ type FleetPast struct {
 
 func (x *FleetPast) Reset() {
 	*x = FleetPast{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[122]
+	mi := &file_sluice_v1_operator_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11751,7 +11974,7 @@ func (x *FleetPast) String() string {
 func (*FleetPast) ProtoMessage() {}
 
 func (x *FleetPast) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[122]
+	mi := &file_sluice_v1_operator_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11764,7 +11987,7 @@ func (x *FleetPast) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetPast.ProtoReflect.Descriptor instead.
 func (*FleetPast) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{122}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *FleetPast) GetFromMs() int64 {
@@ -11874,7 +12097,7 @@ type FleetLane struct {
 
 func (x *FleetLane) Reset() {
 	*x = FleetLane{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[123]
+	mi := &file_sluice_v1_operator_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11886,7 +12109,7 @@ func (x *FleetLane) String() string {
 func (*FleetLane) ProtoMessage() {}
 
 func (x *FleetLane) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[123]
+	mi := &file_sluice_v1_operator_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11899,7 +12122,7 @@ func (x *FleetLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetLane.ProtoReflect.Descriptor instead.
 func (*FleetLane) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{123}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *FleetLane) GetKey() string {
@@ -12006,7 +12229,7 @@ type FleetUse struct {
 
 func (x *FleetUse) Reset() {
 	*x = FleetUse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[124]
+	mi := &file_sluice_v1_operator_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12018,7 +12241,7 @@ func (x *FleetUse) String() string {
 func (*FleetUse) ProtoMessage() {}
 
 func (x *FleetUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[124]
+	mi := &file_sluice_v1_operator_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12031,7 +12254,7 @@ func (x *FleetUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetUse.ProtoReflect.Descriptor instead.
 func (*FleetUse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{124}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *FleetUse) GetUse() string {
@@ -12075,7 +12298,7 @@ type FleetStretch struct {
 
 func (x *FleetStretch) Reset() {
 	*x = FleetStretch{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[125]
+	mi := &file_sluice_v1_operator_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12087,7 +12310,7 @@ func (x *FleetStretch) String() string {
 func (*FleetStretch) ProtoMessage() {}
 
 func (x *FleetStretch) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[125]
+	mi := &file_sluice_v1_operator_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12100,7 +12323,7 @@ func (x *FleetStretch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetStretch.ProtoReflect.Descriptor instead.
 func (*FleetStretch) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{125}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *FleetStretch) GetStep() int64 {
@@ -12153,7 +12376,7 @@ type FleetDevice struct {
 
 func (x *FleetDevice) Reset() {
 	*x = FleetDevice{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[126]
+	mi := &file_sluice_v1_operator_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12165,7 +12388,7 @@ func (x *FleetDevice) String() string {
 func (*FleetDevice) ProtoMessage() {}
 
 func (x *FleetDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[126]
+	mi := &file_sluice_v1_operator_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12178,7 +12401,7 @@ func (x *FleetDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetDevice.ProtoReflect.Descriptor instead.
 func (*FleetDevice) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{126}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *FleetDevice) GetId() string {
@@ -12292,7 +12515,7 @@ type GetMoneyRequest struct {
 
 func (x *GetMoneyRequest) Reset() {
 	*x = GetMoneyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[127]
+	mi := &file_sluice_v1_operator_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12304,7 +12527,7 @@ func (x *GetMoneyRequest) String() string {
 func (*GetMoneyRequest) ProtoMessage() {}
 
 func (x *GetMoneyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[127]
+	mi := &file_sluice_v1_operator_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12317,7 +12540,7 @@ func (x *GetMoneyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMoneyRequest.ProtoReflect.Descriptor instead.
 func (*GetMoneyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{127}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *GetMoneyRequest) GetHours() int64 {
@@ -12370,7 +12593,7 @@ type Money struct {
 
 func (x *Money) Reset() {
 	*x = Money{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[128]
+	mi := &file_sluice_v1_operator_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12382,7 +12605,7 @@ func (x *Money) String() string {
 func (*Money) ProtoMessage() {}
 
 func (x *Money) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[128]
+	mi := &file_sluice_v1_operator_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12395,7 +12618,7 @@ func (x *Money) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Money.ProtoReflect.Descriptor instead.
 func (*Money) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{128}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Money) GetPoints() []*MoneyPoint {
@@ -12454,7 +12677,7 @@ type LaterCorrection struct {
 
 func (x *LaterCorrection) Reset() {
 	*x = LaterCorrection{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[129]
+	mi := &file_sluice_v1_operator_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12466,7 +12689,7 @@ func (x *LaterCorrection) String() string {
 func (*LaterCorrection) ProtoMessage() {}
 
 func (x *LaterCorrection) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[129]
+	mi := &file_sluice_v1_operator_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12479,7 +12702,7 @@ func (x *LaterCorrection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaterCorrection.ProtoReflect.Descriptor instead.
 func (*LaterCorrection) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{129}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *LaterCorrection) GetCorrects() string {
@@ -12524,7 +12747,7 @@ type EntityMoney struct {
 
 func (x *EntityMoney) Reset() {
 	*x = EntityMoney{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[130]
+	mi := &file_sluice_v1_operator_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12536,7 +12759,7 @@ func (x *EntityMoney) String() string {
 func (*EntityMoney) ProtoMessage() {}
 
 func (x *EntityMoney) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[130]
+	mi := &file_sluice_v1_operator_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12549,7 +12772,7 @@ func (x *EntityMoney) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityMoney.ProtoReflect.Descriptor instead.
 func (*EntityMoney) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{130}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *EntityMoney) GetLegalEntity() string {
@@ -12617,7 +12840,7 @@ type MoneyPoint struct {
 
 func (x *MoneyPoint) Reset() {
 	*x = MoneyPoint{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[131]
+	mi := &file_sluice_v1_operator_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12629,7 +12852,7 @@ func (x *MoneyPoint) String() string {
 func (*MoneyPoint) ProtoMessage() {}
 
 func (x *MoneyPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[131]
+	mi := &file_sluice_v1_operator_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12642,7 +12865,7 @@ func (x *MoneyPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyPoint.ProtoReflect.Descriptor instead.
 func (*MoneyPoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{131}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *MoneyPoint) GetAtMs() int64 {
@@ -12795,7 +13018,7 @@ type MoneyDay struct {
 
 func (x *MoneyDay) Reset() {
 	*x = MoneyDay{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[132]
+	mi := &file_sluice_v1_operator_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12807,7 +13030,7 @@ func (x *MoneyDay) String() string {
 func (*MoneyDay) ProtoMessage() {}
 
 func (x *MoneyDay) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[132]
+	mi := &file_sluice_v1_operator_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12820,7 +13043,7 @@ func (x *MoneyDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyDay.ProtoReflect.Descriptor instead.
 func (*MoneyDay) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{132}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *MoneyDay) GetDay() string {
@@ -12866,7 +13089,7 @@ type MoneyTotals struct {
 
 func (x *MoneyTotals) Reset() {
 	*x = MoneyTotals{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[133]
+	mi := &file_sluice_v1_operator_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12878,7 +13101,7 @@ func (x *MoneyTotals) String() string {
 func (*MoneyTotals) ProtoMessage() {}
 
 func (x *MoneyTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[133]
+	mi := &file_sluice_v1_operator_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12891,7 +13114,7 @@ func (x *MoneyTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyTotals.ProtoReflect.Descriptor instead.
 func (*MoneyTotals) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{133}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *MoneyTotals) GetRevenue() int64 {
@@ -13050,7 +13273,7 @@ type GetPowerRequest struct {
 
 func (x *GetPowerRequest) Reset() {
 	*x = GetPowerRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[134]
+	mi := &file_sluice_v1_operator_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13062,7 +13285,7 @@ func (x *GetPowerRequest) String() string {
 func (*GetPowerRequest) ProtoMessage() {}
 
 func (x *GetPowerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[134]
+	mi := &file_sluice_v1_operator_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13075,7 +13298,7 @@ func (x *GetPowerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPowerRequest.ProtoReflect.Descriptor instead.
 func (*GetPowerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{134}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *GetPowerRequest) GetHours() int64 {
@@ -13105,7 +13328,7 @@ type Power struct {
 
 func (x *Power) Reset() {
 	*x = Power{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[135]
+	mi := &file_sluice_v1_operator_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13117,7 +13340,7 @@ func (x *Power) String() string {
 func (*Power) ProtoMessage() {}
 
 func (x *Power) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[135]
+	mi := &file_sluice_v1_operator_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13130,7 +13353,7 @@ func (x *Power) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Power.ProtoReflect.Descriptor instead.
 func (*Power) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{135}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Power) GetFromMs() int64 {
@@ -13220,7 +13443,7 @@ type PowerZone struct {
 
 func (x *PowerZone) Reset() {
 	*x = PowerZone{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[136]
+	mi := &file_sluice_v1_operator_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13232,7 +13455,7 @@ func (x *PowerZone) String() string {
 func (*PowerZone) ProtoMessage() {}
 
 func (x *PowerZone) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[136]
+	mi := &file_sluice_v1_operator_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13245,7 +13468,7 @@ func (x *PowerZone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerZone.ProtoReflect.Descriptor instead.
 func (*PowerZone) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{136}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *PowerZone) GetSite() string {
@@ -13359,7 +13582,7 @@ type PowerOrder struct {
 
 func (x *PowerOrder) Reset() {
 	*x = PowerOrder{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[137]
+	mi := &file_sluice_v1_operator_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13371,7 +13594,7 @@ func (x *PowerOrder) String() string {
 func (*PowerOrder) ProtoMessage() {}
 
 func (x *PowerOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[137]
+	mi := &file_sluice_v1_operator_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13384,7 +13607,7 @@ func (x *PowerOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerOrder.ProtoReflect.Descriptor instead.
 func (*PowerOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{137}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *PowerOrder) GetKind() string {
@@ -13480,7 +13703,7 @@ type PriceLine struct {
 
 func (x *PriceLine) Reset() {
 	*x = PriceLine{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[138]
+	mi := &file_sluice_v1_operator_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13492,7 +13715,7 @@ func (x *PriceLine) String() string {
 func (*PriceLine) ProtoMessage() {}
 
 func (x *PriceLine) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[138]
+	mi := &file_sluice_v1_operator_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13505,7 +13728,7 @@ func (x *PriceLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceLine.ProtoReflect.Descriptor instead.
 func (*PriceLine) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{138}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *PriceLine) GetSite() string {
@@ -13558,7 +13781,7 @@ type VerifyLedgerRequest struct {
 
 func (x *VerifyLedgerRequest) Reset() {
 	*x = VerifyLedgerRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[139]
+	mi := &file_sluice_v1_operator_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13570,7 +13793,7 @@ func (x *VerifyLedgerRequest) String() string {
 func (*VerifyLedgerRequest) ProtoMessage() {}
 
 func (x *VerifyLedgerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[139]
+	mi := &file_sluice_v1_operator_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13583,7 +13806,7 @@ func (x *VerifyLedgerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyLedgerRequest.ProtoReflect.Descriptor instead.
 func (*VerifyLedgerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{139}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{142}
 }
 
 type LedgerVerification struct {
@@ -13605,7 +13828,7 @@ type LedgerVerification struct {
 
 func (x *LedgerVerification) Reset() {
 	*x = LedgerVerification{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[140]
+	mi := &file_sluice_v1_operator_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13617,7 +13840,7 @@ func (x *LedgerVerification) String() string {
 func (*LedgerVerification) ProtoMessage() {}
 
 func (x *LedgerVerification) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[140]
+	mi := &file_sluice_v1_operator_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13630,7 +13853,7 @@ func (x *LedgerVerification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerVerification.ProtoReflect.Descriptor instead.
 func (*LedgerVerification) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{140}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *LedgerVerification) GetOk() bool {
@@ -13733,7 +13956,7 @@ type IssueTokenRequest struct {
 
 func (x *IssueTokenRequest) Reset() {
 	*x = IssueTokenRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[141]
+	mi := &file_sluice_v1_operator_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13745,7 +13968,7 @@ func (x *IssueTokenRequest) String() string {
 func (*IssueTokenRequest) ProtoMessage() {}
 
 func (x *IssueTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[141]
+	mi := &file_sluice_v1_operator_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13758,7 +13981,7 @@ func (x *IssueTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueTokenRequest.ProtoReflect.Descriptor instead.
 func (*IssueTokenRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{141}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *IssueTokenRequest) GetKind() string {
@@ -13859,7 +14082,7 @@ type IssueTokenResponse struct {
 
 func (x *IssueTokenResponse) Reset() {
 	*x = IssueTokenResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[142]
+	mi := &file_sluice_v1_operator_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13871,7 +14094,7 @@ func (x *IssueTokenResponse) String() string {
 func (*IssueTokenResponse) ProtoMessage() {}
 
 func (x *IssueTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[142]
+	mi := &file_sluice_v1_operator_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13884,7 +14107,7 @@ func (x *IssueTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueTokenResponse.ProtoReflect.Descriptor instead.
 func (*IssueTokenResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{142}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *IssueTokenResponse) GetToken() string {
@@ -13937,7 +14160,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[143]
+	mi := &file_sluice_v1_operator_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13949,7 +14172,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[143]
+	mi := &file_sluice_v1_operator_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13962,7 +14185,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{143}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{146}
 }
 
 // WatchResponse lists what changed since the stream's previous message.
@@ -13983,7 +14206,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[144]
+	mi := &file_sluice_v1_operator_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13995,7 +14218,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[144]
+	mi := &file_sluice_v1_operator_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14008,7 +14231,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{144}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *WatchResponse) GetLogIndex() uint64 {
@@ -14074,7 +14297,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[145]
+	mi := &file_sluice_v1_operator_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14086,7 +14309,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[145]
+	mi := &file_sluice_v1_operator_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14099,7 +14322,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{145}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *JobEvent) GetId() string {
@@ -14151,7 +14374,7 @@ type DeviceEvent struct {
 
 func (x *DeviceEvent) Reset() {
 	*x = DeviceEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[146]
+	mi := &file_sluice_v1_operator_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14163,7 +14386,7 @@ func (x *DeviceEvent) String() string {
 func (*DeviceEvent) ProtoMessage() {}
 
 func (x *DeviceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[146]
+	mi := &file_sluice_v1_operator_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14176,7 +14399,7 @@ func (x *DeviceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceEvent.ProtoReflect.Descriptor instead.
 func (*DeviceEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{146}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *DeviceEvent) GetId() string {
@@ -14226,7 +14449,7 @@ type DocumentEvent struct {
 
 func (x *DocumentEvent) Reset() {
 	*x = DocumentEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[147]
+	mi := &file_sluice_v1_operator_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14238,7 +14461,7 @@ func (x *DocumentEvent) String() string {
 func (*DocumentEvent) ProtoMessage() {}
 
 func (x *DocumentEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[147]
+	mi := &file_sluice_v1_operator_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14251,7 +14474,7 @@ func (x *DocumentEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DocumentEvent.ProtoReflect.Descriptor instead.
 func (*DocumentEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{147}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *DocumentEvent) GetKind() string {
@@ -14664,11 +14887,12 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04next\x18\x05 \x01(\tR\x04next\x122\n" +
 	"\tisolation\x18\x06 \x01(\v2\x14.sluice.v1.IsolationR\tisolation\"%\n" +
 	"\x0fListGpusRequest\x12\x12\n" +
-	"\x04node\x18\x01 \x01(\tR\x04node\"\x8d\x01\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\"\xbe\x01\n" +
 	"\x10ListGpusResponse\x12\"\n" +
 	"\x04gpus\x18\x01 \x03(\v2\x0e.sluice.v1.GpuR\x04gpus\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x129\n" +
-	"\x19sites_adopting_by_default\x18\x03 \x03(\tR\x16sitesAdoptingByDefault\"\xed\x10\n" +
+	"\x19sites_adopting_by_default\x18\x03 \x03(\tR\x16sitesAdoptingByDefault\x12/\n" +
+	"\x13unassigned_accounts\x18\x04 \x03(\tR\x12unassignedAccounts\"\x9d\x11\n" +
 	"\x03Gpu\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
@@ -14739,7 +14963,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\aaccount\x18\xbe\x01 \x01(\tR\aaccount\x12\x17\n" +
 	"\x06worker\x18\xbf\x01 \x01(\tR\x06worker\x12)\n" +
 	"\x05pools\x18\xc0\x01 \x03(\v2\x12.sluice.v1.GpuPoolR\x05pools\x12(\n" +
-	"\x0fawaits_adoption\x18\xc1\x01 \x01(\bR\x0eawaitsAdoption\x12!\n" +
+	"\x0fawaits_adoption\x18\xc1\x01 \x01(\bR\x0eawaitsAdoption\x12.\n" +
+	"\x12accounts_unchecked\x18\xc2\x01 \x01(\bR\x11accountsUnchecked\x12!\n" +
 	"\fout_of_range\x18\xc8\x01 \x03(\tR\n" +
 	"outOfRange\x12\x1b\n" +
 	"\bincident\x18\xc9\x01 \x01(\tR\bincident\x12\x1b\n" +
@@ -14758,13 +14983,28 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\bseverity\x18\x06 \x01(\tR\bseverity\x12\x14\n" +
 	"\x05cause\x18\a \x01(\tR\x05cause\x12\x12\n" +
 	"\x04next\x18\b \x01(\tR\x04next\x12\x18\n" +
-	"\aretries\x18\t \x01(\bR\aretries\"}\n" +
+	"\aretries\x18\t \x01(\bR\aretries\"\x97\x01\n" +
 	"\aGpuPool\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05party\x18\x04 \x01(\tR\x05party\x12\x16\n" +
-	"\x06active\x18\x05 \x01(\bR\x06active\"F\n" +
+	"\x06active\x18\x05 \x01(\bR\x06active\x12\x18\n" +
+	"\aexcused\x18\x06 \x01(\bR\aexcused\"}\n" +
+	"\x14AllowAccountsRequest\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x1a\n" +
+	"\baccounts\x18\x02 \x03(\tR\baccounts\x12\x17\n" +
+	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x18\n" +
+	"\acomment\x18\x04 \x01(\tR\acomment\"\x96\x01\n" +
+	"\x15AllowAccountsResponse\x12-\n" +
+	"\x05found\x18\x01 \x03(\v2\x17.sluice.v1.FoundAccountR\x05found\x12\x14\n" +
+	"\x05added\x18\x02 \x03(\tR\x05added\x128\n" +
+	"\aapplied\x18\x03 \x01(\v2\x1e.sluice.v1.ApplyPolicyResponseR\aapplied\"t\n" +
+	"\fFoundAccount\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x1a\n" +
+	"\bmachines\x18\x02 \x01(\x03R\bmachines\x12\x1a\n" +
+	"\bstanding\x18\x03 \x01(\tR\bstanding\x12\x12\n" +
+	"\x04note\x18\x04 \x01(\tR\x04note\"F\n" +
 	"\x06Defies\x12\x14\n" +
 	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
@@ -15703,7 +15943,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rDocumentEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04what\x18\x03 \x01(\tR\x04what2\xfb9\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what2\xcf:\n" +
 	"\bOperator\x12;\n" +
 	"\tGetStatus\x12\x1b.sluice.v1.GetStatusRequest\x1a\x11.sluice.v1.Status\x12F\n" +
 	"\tListNodes\x12\x1b.sluice.v1.ListNodesRequest\x1a\x1c.sluice.v1.ListNodesResponse\x12C\n" +
@@ -15787,7 +16027,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\vExportBooks\x12\x1d.sluice.v1.ExportBooksRequest\x1a\x14.sluice.v1.BooksFile\x128\n" +
 	"\bGetPower\x12\x1a.sluice.v1.GetPowerRequest\x1a\x10.sluice.v1.Power\x12M\n" +
 	"\fVerifyLedger\x12\x1e.sluice.v1.VerifyLedgerRequest\x1a\x1d.sluice.v1.LedgerVerification\x12F\n" +
-	"\tCheckPool\x12\x1b.sluice.v1.CheckPoolRequest\x1a\x1c.sluice.v1.CheckPoolResponse\x12?\n" +
+	"\tCheckPool\x12\x1b.sluice.v1.CheckPoolRequest\x1a\x1c.sluice.v1.CheckPoolResponse\x12R\n" +
+	"\rAllowAccounts\x12\x1f.sluice.v1.AllowAccountsRequest\x1a .sluice.v1.AllowAccountsResponse\x12?\n" +
 	"\tCheckFeed\x12\x1b.sluice.v1.CheckFeedRequest\x1a\x15.sluice.v1.FeedSeries\x12F\n" +
 	"\tListCoins\x12\x1b.sluice.v1.ListCoinsRequest\x1a\x1c.sluice.v1.ListCoinsResponse\x12I\n" +
 	"\n" +
@@ -15839,7 +16080,7 @@ func file_sluice_v1_operator_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_operator_proto_rawDescData
 }
 
-var file_sluice_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 154)
+var file_sluice_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 157)
 var file_sluice_v1_operator_proto_goTypes = []any{
 	(*Reason)(nil),                    // 0: sluice.v1.Reason
 	(*Figure)(nil),                    // 1: sluice.v1.Figure
@@ -15889,256 +16130,259 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	(*Gpu)(nil),                       // 45: sluice.v1.Gpu
 	(*GpuCondition)(nil),              // 46: sluice.v1.GpuCondition
 	(*GpuPool)(nil),                   // 47: sluice.v1.GpuPool
-	(*Defies)(nil),                    // 48: sluice.v1.Defies
-	(*MiningFailure)(nil),             // 49: sluice.v1.MiningFailure
-	(*SubmitJobRequest)(nil),          // 50: sluice.v1.SubmitJobRequest
-	(*SubmitJobResponse)(nil),         // 51: sluice.v1.SubmitJobResponse
-	(*ListJobsRequest)(nil),           // 52: sluice.v1.ListJobsRequest
-	(*ListJobsResponse)(nil),          // 53: sluice.v1.ListJobsResponse
-	(*GetJobRequest)(nil),             // 54: sluice.v1.GetJobRequest
-	(*CancelJobRequest)(nil),          // 55: sluice.v1.CancelJobRequest
-	(*HoldJobRequest)(nil),            // 56: sluice.v1.HoldJobRequest
-	(*ReleaseJobRequest)(nil),         // 57: sluice.v1.ReleaseJobRequest
-	(*RequeueJobRequest)(nil),         // 58: sluice.v1.RequeueJobRequest
-	(*PreviewStopsRequest)(nil),       // 59: sluice.v1.PreviewStopsRequest
-	(*ChangeJobsRequest)(nil),         // 60: sluice.v1.ChangeJobsRequest
-	(*JobChange)(nil),                 // 61: sluice.v1.JobChange
-	(*ChangeJobsResponse)(nil),        // 62: sluice.v1.ChangeJobsResponse
-	(*JobChangeResult)(nil),           // 63: sluice.v1.JobChangeResult
-	(*JobChangeRefusal)(nil),          // 64: sluice.v1.JobChangeRefusal
-	(*UpdateJobRequest)(nil),          // 65: sluice.v1.UpdateJobRequest
-	(*JobConditions)(nil),             // 66: sluice.v1.JobConditions
-	(*JobCondition)(nil),              // 67: sluice.v1.JobCondition
-	(*Job)(nil),                       // 68: sluice.v1.Job
-	(*StartTrial)(nil),                // 69: sluice.v1.StartTrial
-	(*ImagePull)(nil),                 // 70: sluice.v1.ImagePull
-	(*Checkpoint)(nil),                // 71: sluice.v1.Checkpoint
-	(*LostWork)(nil),                  // 72: sluice.v1.LostWork
-	(*Attempt)(nil),                   // 73: sluice.v1.Attempt
-	(*Spent)(nil),                     // 74: sluice.v1.Spent
-	(*Progress)(nil),                  // 75: sluice.v1.Progress
-	(*JobLogsRequest)(nil),            // 76: sluice.v1.JobLogsRequest
-	(*JobLogsResponse)(nil),           // 77: sluice.v1.JobLogsResponse
-	(*GpuCooling)(nil),                // 78: sluice.v1.GpuCooling
-	(*GpuLogsRequest)(nil),            // 79: sluice.v1.GpuLogsRequest
-	(*GpuLogsResponse)(nil),           // 80: sluice.v1.GpuLogsResponse
-	(*ExplainGpuRequest)(nil),         // 81: sluice.v1.ExplainGpuRequest
-	(*GpuExplanation)(nil),            // 82: sluice.v1.GpuExplanation
-	(*Breakdown)(nil),                 // 83: sluice.v1.Breakdown
-	(*Alternative)(nil),               // 84: sluice.v1.Alternative
-	(*ExplainJobRequest)(nil),         // 85: sluice.v1.ExplainJobRequest
-	(*JobExplanation)(nil),            // 86: sluice.v1.JobExplanation
-	(*ListPoliciesRequest)(nil),       // 87: sluice.v1.ListPoliciesRequest
-	(*ListPoliciesResponse)(nil),      // 88: sluice.v1.ListPoliciesResponse
-	(*ContractPeriod)(nil),            // 89: sluice.v1.ContractPeriod
-	(*PolicySchema)(nil),              // 90: sluice.v1.PolicySchema
-	(*KindSchema)(nil),                // 91: sluice.v1.KindSchema
-	(*KeySchema)(nil),                 // 92: sluice.v1.KeySchema
-	(*LimitsPreview)(nil),             // 93: sluice.v1.LimitsPreview
-	(*Policy)(nil),                    // 94: sluice.v1.Policy
-	(*PoolUse)(nil),                   // 95: sluice.v1.PoolUse
-	(*CheckPoolRequest)(nil),          // 96: sluice.v1.CheckPoolRequest
-	(*CheckPoolResponse)(nil),         // 97: sluice.v1.CheckPoolResponse
-	(*PoolLogin)(nil),                 // 98: sluice.v1.PoolLogin
-	(*PlanPolicyRequest)(nil),         // 99: sluice.v1.PlanPolicyRequest
-	(*ApplyPolicyRequest)(nil),        // 100: sluice.v1.ApplyPolicyRequest
-	(*ApplyPolicyResponse)(nil),       // 101: sluice.v1.ApplyPolicyResponse
-	(*Proposal)(nil),                  // 102: sluice.v1.Proposal
-	(*ListProposalsRequest)(nil),      // 103: sluice.v1.ListProposalsRequest
-	(*ListProposalsResponse)(nil),     // 104: sluice.v1.ListProposalsResponse
-	(*JudgeProposalRequest)(nil),      // 105: sluice.v1.JudgeProposalRequest
-	(*PolicyChange)(nil),              // 106: sluice.v1.PolicyChange
-	(*PolicyPlan)(nil),                // 107: sluice.v1.PolicyPlan
-	(*PlannedEffect)(nil),             // 108: sluice.v1.PlannedEffect
-	(*PlannedOrder)(nil),              // 109: sluice.v1.PlannedOrder
-	(*PreviewLine)(nil),               // 110: sluice.v1.PreviewLine
-	(*PlannedMove)(nil),               // 111: sluice.v1.PlannedMove
-	(*GetTimelineRequest)(nil),        // 112: sluice.v1.GetTimelineRequest
-	(*Timeline)(nil),                  // 113: sluice.v1.Timeline
-	(*DeviceTimeline)(nil),            // 114: sluice.v1.DeviceTimeline
-	(*Interval)(nil),                  // 115: sluice.v1.Interval
-	(*PriceStep)(nil),                 // 116: sluice.v1.PriceStep
-	(*GetFleetRequest)(nil),           // 117: sluice.v1.GetFleetRequest
-	(*Fleet)(nil),                     // 118: sluice.v1.Fleet
-	(*PlaceMoney)(nil),                // 119: sluice.v1.PlaceMoney
-	(*FleetRow)(nil),                  // 120: sluice.v1.FleetRow
-	(*GetFleetPastRequest)(nil),       // 121: sluice.v1.GetFleetPastRequest
-	(*FleetPast)(nil),                 // 122: sluice.v1.FleetPast
-	(*FleetLane)(nil),                 // 123: sluice.v1.FleetLane
-	(*FleetUse)(nil),                  // 124: sluice.v1.FleetUse
-	(*FleetStretch)(nil),              // 125: sluice.v1.FleetStretch
-	(*FleetDevice)(nil),               // 126: sluice.v1.FleetDevice
-	(*GetMoneyRequest)(nil),           // 127: sluice.v1.GetMoneyRequest
-	(*Money)(nil),                     // 128: sluice.v1.Money
-	(*LaterCorrection)(nil),           // 129: sluice.v1.LaterCorrection
-	(*EntityMoney)(nil),               // 130: sluice.v1.EntityMoney
-	(*MoneyPoint)(nil),                // 131: sluice.v1.MoneyPoint
-	(*MoneyDay)(nil),                  // 132: sluice.v1.MoneyDay
-	(*MoneyTotals)(nil),               // 133: sluice.v1.MoneyTotals
-	(*GetPowerRequest)(nil),           // 134: sluice.v1.GetPowerRequest
-	(*Power)(nil),                     // 135: sluice.v1.Power
-	(*PowerZone)(nil),                 // 136: sluice.v1.PowerZone
-	(*PowerOrder)(nil),                // 137: sluice.v1.PowerOrder
-	(*PriceLine)(nil),                 // 138: sluice.v1.PriceLine
-	(*VerifyLedgerRequest)(nil),       // 139: sluice.v1.VerifyLedgerRequest
-	(*LedgerVerification)(nil),        // 140: sluice.v1.LedgerVerification
-	(*IssueTokenRequest)(nil),         // 141: sluice.v1.IssueTokenRequest
-	(*IssueTokenResponse)(nil),        // 142: sluice.v1.IssueTokenResponse
-	(*WatchRequest)(nil),              // 143: sluice.v1.WatchRequest
-	(*WatchResponse)(nil),             // 144: sluice.v1.WatchResponse
-	(*JobEvent)(nil),                  // 145: sluice.v1.JobEvent
-	(*DeviceEvent)(nil),               // 146: sluice.v1.DeviceEvent
-	(*DocumentEvent)(nil),             // 147: sluice.v1.DocumentEvent
-	nil,                               // 148: sluice.v1.MoneyPerHour.RevenueByKindEntry
-	nil,                               // 149: sluice.v1.ListJobsResponse.PhasesEntry
-	nil,                               // 150: sluice.v1.ListJobsResponse.TenantsEntry
-	nil,                               // 151: sluice.v1.ListJobsResponse.ActionableEntry
-	nil,                               // 152: sluice.v1.UpdateJobRequest.EnvEntry
-	nil,                               // 153: sluice.v1.Job.SweepPhasesEntry
-	(*Condition)(nil),                 // 154: sluice.v1.Condition
-	(*DrainGroup)(nil),                // 155: sluice.v1.DrainGroup
-	(*Hashrate)(nil),                  // 156: sluice.v1.Hashrate
-	(*EnergyQuota)(nil),               // 157: sluice.v1.EnergyQuota
-	(*Floor)(nil),                     // 158: sluice.v1.Floor
-	(*NodeMaintenance)(nil),           // 159: sluice.v1.NodeMaintenance
-	(*Isolation)(nil),                 // 160: sluice.v1.Isolation
-	(*Benchmark)(nil),                 // 161: sluice.v1.Benchmark
-	(*Card)(nil),                      // 162: sluice.v1.Card
-	(*DrainNodesRequest)(nil),         // 163: sluice.v1.DrainNodesRequest
-	(*ApplyServiceRequest)(nil),       // 164: sluice.v1.ApplyServiceRequest
-	(*ScaleServiceRequest)(nil),       // 165: sluice.v1.ScaleServiceRequest
-	(*DeleteServiceRequest)(nil),      // 166: sluice.v1.DeleteServiceRequest
-	(*StoredFiles)(nil),               // 167: sluice.v1.StoredFiles
-	(*SafeCopy)(nil),                  // 168: sluice.v1.SafeCopy
-	(*Usage)(nil),                     // 169: sluice.v1.Usage
-	(*NextStep)(nil),                  // 170: sluice.v1.NextStep
-	(*DayCost)(nil),                   // 171: sluice.v1.DayCost
-	(*StopPreview)(nil),               // 172: sluice.v1.StopPreview
-	(*CoinAmount)(nil),                // 173: sluice.v1.CoinAmount
-	(*User)(nil),                      // 174: sluice.v1.User
-	(*TendDevicesRequest)(nil),        // 175: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),          // 176: sluice.v1.SignalJobRequest
-	(*ListJobFilesRequest)(nil),       // 177: sluice.v1.ListJobFilesRequest
-	(*DeleteJobFilesRequest)(nil),     // 178: sluice.v1.DeleteJobFilesRequest
-	(*GetDiskUsageRequest)(nil),       // 179: sluice.v1.GetDiskUsageRequest
-	(*SaveDataSetRequest)(nil),        // 180: sluice.v1.SaveDataSetRequest
-	(*Visit)(nil),                     // 181: sluice.v1.Visit
-	(*ReadJobFilesRequest)(nil),       // 182: sluice.v1.ReadJobFilesRequest
-	(*ListServicesRequest)(nil),       // 183: sluice.v1.ListServicesRequest
-	(*GetServiceRequest)(nil),         // 184: sluice.v1.GetServiceRequest
-	(*ListEndpointsRequest)(nil),      // 185: sluice.v1.ListEndpointsRequest
-	(*GetObligationsRequest)(nil),     // 186: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),    // 187: sluice.v1.ComparePoliciesRequest
-	(*GetAnswerProgressRequest)(nil),  // 188: sluice.v1.GetAnswerProgressRequest
-	(*GetPlanAheadRequest)(nil),       // 189: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),           // 190: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),          // 191: sluice.v1.PriceRentRequest
-	(*GetTrendRequest)(nil),           // 192: sluice.v1.GetTrendRequest
-	(*PastRequest)(nil),               // 193: sluice.v1.PastRequest
-	(*GetBooksRequest)(nil),           // 194: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),         // 195: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),         // 196: sluice.v1.CloseMonthRequest
-	(*ReviewMonthRequest)(nil),        // 197: sluice.v1.ReviewMonthRequest
-	(*ImportPaymentsRequest)(nil),     // 198: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),       // 199: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),        // 200: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),         // 201: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),            // 202: sluice.v1.RepriceRequest
-	(*ListStatementsRequest)(nil),     // 203: sluice.v1.ListStatementsRequest
-	(*GiveCreditRequest)(nil),         // 204: sluice.v1.GiveCreditRequest
-	(*GetBridgeRequest)(nil),          // 205: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),     // 206: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),        // 207: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),         // 208: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),        // 209: sluice.v1.RevokeTokenRequest
-	(*ListUsersRequest)(nil),          // 210: sluice.v1.ListUsersRequest
-	(*GetUserRequest)(nil),            // 211: sluice.v1.GetUserRequest
-	(*RemoveUserRequest)(nil),         // 212: sluice.v1.RemoveUserRequest
-	(*SetSecretRequest)(nil),          // 213: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),        // 214: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),       // 215: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),      // 216: sluice.v1.RotateSecretsRequest
-	(*ListReceiversRequest)(nil),      // 217: sluice.v1.ListReceiversRequest
-	(*SetReceiverRequest)(nil),        // 218: sluice.v1.SetReceiverRequest
-	(*DeleteReceiverRequest)(nil),     // 219: sluice.v1.DeleteReceiverRequest
-	(*TestReceiverRequest)(nil),       // 220: sluice.v1.TestReceiverRequest
-	(*FindTelegramChatsRequest)(nil),  // 221: sluice.v1.FindTelegramChatsRequest
-	(*RemoveTenantRequest)(nil),       // 222: sluice.v1.RemoveTenantRequest
-	(*ListIncidentsRequest)(nil),      // 223: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),       // 224: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),       // 225: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),          // 226: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),       // 227: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),        // 228: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),          // 229: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),           // 230: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),        // 231: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),         // 232: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),        // 233: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),           // 234: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),          // 235: sluice.v1.GetCallerRequest
-	(*ListLegacyRequest)(nil),         // 236: sluice.v1.ListLegacyRequest
-	(*TendDevicesResponse)(nil),       // 237: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),         // 238: sluice.v1.SignalJobResponse
-	(*FileList)(nil),                  // 239: sluice.v1.FileList
-	(*GetDiskUsageResponse)(nil),      // 240: sluice.v1.GetDiskUsageResponse
-	(*SaveDataSetResponse)(nil),       // 241: sluice.v1.SaveDataSetResponse
-	(*VisitReply)(nil),                // 242: sluice.v1.VisitReply
-	(*ReadJobFilesResponse)(nil),      // 243: sluice.v1.ReadJobFilesResponse
-	(*ApplyServiceResponse)(nil),      // 244: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),      // 245: sluice.v1.ListServicesResponse
-	(*Service)(nil),                   // 246: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),     // 247: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),               // 248: sluice.v1.Obligations
-	(*PolicyComparison)(nil),          // 249: sluice.v1.PolicyComparison
-	(*AnswerProgress)(nil),            // 250: sluice.v1.AnswerProgress
-	(*PlanAhead)(nil),                 // 251: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                  // 252: sluice.v1.JobPrice
-	(*RentPrices)(nil),                // 253: sluice.v1.RentPrices
-	(*Trend)(nil),                     // 254: sluice.v1.Trend
-	(*PlaceTrend)(nil),                // 255: sluice.v1.PlaceTrend
-	(*Dip)(nil),                       // 256: sluice.v1.Dip
-	(*PastIncidents)(nil),             // 257: sluice.v1.PastIncidents
-	(*Books)(nil),                     // 258: sluice.v1.Books
-	(*ListMonthsResponse)(nil),        // 259: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                     // 260: sluice.v1.Month
-	(*MonthReview)(nil),               // 261: sluice.v1.MonthReview
-	(*ImportPaymentsResponse)(nil),    // 262: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),      // 263: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),       // 264: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),             // 265: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),           // 266: sluice.v1.RepriceResponse
-	(*ListStatementsResponse)(nil),    // 267: sluice.v1.ListStatementsResponse
-	(*GiveCreditResponse)(nil),        // 268: sluice.v1.GiveCreditResponse
-	(*Bridge)(nil),                    // 269: sluice.v1.Bridge
-	(*TenantCosts)(nil),               // 270: sluice.v1.TenantCosts
-	(*BooksFile)(nil),                 // 271: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),        // 272: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),       // 273: sluice.v1.RevokeTokenResponse
-	(*ListUsersResponse)(nil),         // 274: sluice.v1.ListUsersResponse
-	(*UserDetails)(nil),               // 275: sluice.v1.UserDetails
-	(*UserRemoval)(nil),               // 276: sluice.v1.UserRemoval
-	(*Secret)(nil),                    // 277: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),       // 278: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),     // 279: sluice.v1.RotateSecretsResponse
-	(*ListReceiversResponse)(nil),     // 280: sluice.v1.ListReceiversResponse
-	(*Receiver)(nil),                  // 281: sluice.v1.Receiver
-	(*TestReceiverResponse)(nil),      // 282: sluice.v1.TestReceiverResponse
-	(*FindTelegramChatsResponse)(nil), // 283: sluice.v1.FindTelegramChatsResponse
-	(*TenantRemoval)(nil),             // 284: sluice.v1.TenantRemoval
-	(*ListIncidentsResponse)(nil),     // 285: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                  // 286: sluice.v1.Incident
-	(*ListAuditResponse)(nil),         // 287: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),                 // 288: sluice.v1.AuditHead
-	(*AuditVerification)(nil),         // 289: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),         // 290: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                     // 291: sluice.v1.Proof
-	(*Quarters)(nil),                  // 292: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),        // 293: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),       // 294: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),          // 295: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                    // 296: sluice.v1.Caller
-	(*ListLegacyResponse)(nil),        // 297: sluice.v1.ListLegacyResponse
+	(*AllowAccountsRequest)(nil),      // 48: sluice.v1.AllowAccountsRequest
+	(*AllowAccountsResponse)(nil),     // 49: sluice.v1.AllowAccountsResponse
+	(*FoundAccount)(nil),              // 50: sluice.v1.FoundAccount
+	(*Defies)(nil),                    // 51: sluice.v1.Defies
+	(*MiningFailure)(nil),             // 52: sluice.v1.MiningFailure
+	(*SubmitJobRequest)(nil),          // 53: sluice.v1.SubmitJobRequest
+	(*SubmitJobResponse)(nil),         // 54: sluice.v1.SubmitJobResponse
+	(*ListJobsRequest)(nil),           // 55: sluice.v1.ListJobsRequest
+	(*ListJobsResponse)(nil),          // 56: sluice.v1.ListJobsResponse
+	(*GetJobRequest)(nil),             // 57: sluice.v1.GetJobRequest
+	(*CancelJobRequest)(nil),          // 58: sluice.v1.CancelJobRequest
+	(*HoldJobRequest)(nil),            // 59: sluice.v1.HoldJobRequest
+	(*ReleaseJobRequest)(nil),         // 60: sluice.v1.ReleaseJobRequest
+	(*RequeueJobRequest)(nil),         // 61: sluice.v1.RequeueJobRequest
+	(*PreviewStopsRequest)(nil),       // 62: sluice.v1.PreviewStopsRequest
+	(*ChangeJobsRequest)(nil),         // 63: sluice.v1.ChangeJobsRequest
+	(*JobChange)(nil),                 // 64: sluice.v1.JobChange
+	(*ChangeJobsResponse)(nil),        // 65: sluice.v1.ChangeJobsResponse
+	(*JobChangeResult)(nil),           // 66: sluice.v1.JobChangeResult
+	(*JobChangeRefusal)(nil),          // 67: sluice.v1.JobChangeRefusal
+	(*UpdateJobRequest)(nil),          // 68: sluice.v1.UpdateJobRequest
+	(*JobConditions)(nil),             // 69: sluice.v1.JobConditions
+	(*JobCondition)(nil),              // 70: sluice.v1.JobCondition
+	(*Job)(nil),                       // 71: sluice.v1.Job
+	(*StartTrial)(nil),                // 72: sluice.v1.StartTrial
+	(*ImagePull)(nil),                 // 73: sluice.v1.ImagePull
+	(*Checkpoint)(nil),                // 74: sluice.v1.Checkpoint
+	(*LostWork)(nil),                  // 75: sluice.v1.LostWork
+	(*Attempt)(nil),                   // 76: sluice.v1.Attempt
+	(*Spent)(nil),                     // 77: sluice.v1.Spent
+	(*Progress)(nil),                  // 78: sluice.v1.Progress
+	(*JobLogsRequest)(nil),            // 79: sluice.v1.JobLogsRequest
+	(*JobLogsResponse)(nil),           // 80: sluice.v1.JobLogsResponse
+	(*GpuCooling)(nil),                // 81: sluice.v1.GpuCooling
+	(*GpuLogsRequest)(nil),            // 82: sluice.v1.GpuLogsRequest
+	(*GpuLogsResponse)(nil),           // 83: sluice.v1.GpuLogsResponse
+	(*ExplainGpuRequest)(nil),         // 84: sluice.v1.ExplainGpuRequest
+	(*GpuExplanation)(nil),            // 85: sluice.v1.GpuExplanation
+	(*Breakdown)(nil),                 // 86: sluice.v1.Breakdown
+	(*Alternative)(nil),               // 87: sluice.v1.Alternative
+	(*ExplainJobRequest)(nil),         // 88: sluice.v1.ExplainJobRequest
+	(*JobExplanation)(nil),            // 89: sluice.v1.JobExplanation
+	(*ListPoliciesRequest)(nil),       // 90: sluice.v1.ListPoliciesRequest
+	(*ListPoliciesResponse)(nil),      // 91: sluice.v1.ListPoliciesResponse
+	(*ContractPeriod)(nil),            // 92: sluice.v1.ContractPeriod
+	(*PolicySchema)(nil),              // 93: sluice.v1.PolicySchema
+	(*KindSchema)(nil),                // 94: sluice.v1.KindSchema
+	(*KeySchema)(nil),                 // 95: sluice.v1.KeySchema
+	(*LimitsPreview)(nil),             // 96: sluice.v1.LimitsPreview
+	(*Policy)(nil),                    // 97: sluice.v1.Policy
+	(*PoolUse)(nil),                   // 98: sluice.v1.PoolUse
+	(*CheckPoolRequest)(nil),          // 99: sluice.v1.CheckPoolRequest
+	(*CheckPoolResponse)(nil),         // 100: sluice.v1.CheckPoolResponse
+	(*PoolLogin)(nil),                 // 101: sluice.v1.PoolLogin
+	(*PlanPolicyRequest)(nil),         // 102: sluice.v1.PlanPolicyRequest
+	(*ApplyPolicyRequest)(nil),        // 103: sluice.v1.ApplyPolicyRequest
+	(*ApplyPolicyResponse)(nil),       // 104: sluice.v1.ApplyPolicyResponse
+	(*Proposal)(nil),                  // 105: sluice.v1.Proposal
+	(*ListProposalsRequest)(nil),      // 106: sluice.v1.ListProposalsRequest
+	(*ListProposalsResponse)(nil),     // 107: sluice.v1.ListProposalsResponse
+	(*JudgeProposalRequest)(nil),      // 108: sluice.v1.JudgeProposalRequest
+	(*PolicyChange)(nil),              // 109: sluice.v1.PolicyChange
+	(*PolicyPlan)(nil),                // 110: sluice.v1.PolicyPlan
+	(*PlannedEffect)(nil),             // 111: sluice.v1.PlannedEffect
+	(*PlannedOrder)(nil),              // 112: sluice.v1.PlannedOrder
+	(*PreviewLine)(nil),               // 113: sluice.v1.PreviewLine
+	(*PlannedMove)(nil),               // 114: sluice.v1.PlannedMove
+	(*GetTimelineRequest)(nil),        // 115: sluice.v1.GetTimelineRequest
+	(*Timeline)(nil),                  // 116: sluice.v1.Timeline
+	(*DeviceTimeline)(nil),            // 117: sluice.v1.DeviceTimeline
+	(*Interval)(nil),                  // 118: sluice.v1.Interval
+	(*PriceStep)(nil),                 // 119: sluice.v1.PriceStep
+	(*GetFleetRequest)(nil),           // 120: sluice.v1.GetFleetRequest
+	(*Fleet)(nil),                     // 121: sluice.v1.Fleet
+	(*PlaceMoney)(nil),                // 122: sluice.v1.PlaceMoney
+	(*FleetRow)(nil),                  // 123: sluice.v1.FleetRow
+	(*GetFleetPastRequest)(nil),       // 124: sluice.v1.GetFleetPastRequest
+	(*FleetPast)(nil),                 // 125: sluice.v1.FleetPast
+	(*FleetLane)(nil),                 // 126: sluice.v1.FleetLane
+	(*FleetUse)(nil),                  // 127: sluice.v1.FleetUse
+	(*FleetStretch)(nil),              // 128: sluice.v1.FleetStretch
+	(*FleetDevice)(nil),               // 129: sluice.v1.FleetDevice
+	(*GetMoneyRequest)(nil),           // 130: sluice.v1.GetMoneyRequest
+	(*Money)(nil),                     // 131: sluice.v1.Money
+	(*LaterCorrection)(nil),           // 132: sluice.v1.LaterCorrection
+	(*EntityMoney)(nil),               // 133: sluice.v1.EntityMoney
+	(*MoneyPoint)(nil),                // 134: sluice.v1.MoneyPoint
+	(*MoneyDay)(nil),                  // 135: sluice.v1.MoneyDay
+	(*MoneyTotals)(nil),               // 136: sluice.v1.MoneyTotals
+	(*GetPowerRequest)(nil),           // 137: sluice.v1.GetPowerRequest
+	(*Power)(nil),                     // 138: sluice.v1.Power
+	(*PowerZone)(nil),                 // 139: sluice.v1.PowerZone
+	(*PowerOrder)(nil),                // 140: sluice.v1.PowerOrder
+	(*PriceLine)(nil),                 // 141: sluice.v1.PriceLine
+	(*VerifyLedgerRequest)(nil),       // 142: sluice.v1.VerifyLedgerRequest
+	(*LedgerVerification)(nil),        // 143: sluice.v1.LedgerVerification
+	(*IssueTokenRequest)(nil),         // 144: sluice.v1.IssueTokenRequest
+	(*IssueTokenResponse)(nil),        // 145: sluice.v1.IssueTokenResponse
+	(*WatchRequest)(nil),              // 146: sluice.v1.WatchRequest
+	(*WatchResponse)(nil),             // 147: sluice.v1.WatchResponse
+	(*JobEvent)(nil),                  // 148: sluice.v1.JobEvent
+	(*DeviceEvent)(nil),               // 149: sluice.v1.DeviceEvent
+	(*DocumentEvent)(nil),             // 150: sluice.v1.DocumentEvent
+	nil,                               // 151: sluice.v1.MoneyPerHour.RevenueByKindEntry
+	nil,                               // 152: sluice.v1.ListJobsResponse.PhasesEntry
+	nil,                               // 153: sluice.v1.ListJobsResponse.TenantsEntry
+	nil,                               // 154: sluice.v1.ListJobsResponse.ActionableEntry
+	nil,                               // 155: sluice.v1.UpdateJobRequest.EnvEntry
+	nil,                               // 156: sluice.v1.Job.SweepPhasesEntry
+	(*Condition)(nil),                 // 157: sluice.v1.Condition
+	(*DrainGroup)(nil),                // 158: sluice.v1.DrainGroup
+	(*Hashrate)(nil),                  // 159: sluice.v1.Hashrate
+	(*EnergyQuota)(nil),               // 160: sluice.v1.EnergyQuota
+	(*Floor)(nil),                     // 161: sluice.v1.Floor
+	(*NodeMaintenance)(nil),           // 162: sluice.v1.NodeMaintenance
+	(*Isolation)(nil),                 // 163: sluice.v1.Isolation
+	(*Benchmark)(nil),                 // 164: sluice.v1.Benchmark
+	(*Card)(nil),                      // 165: sluice.v1.Card
+	(*DrainNodesRequest)(nil),         // 166: sluice.v1.DrainNodesRequest
+	(*ApplyServiceRequest)(nil),       // 167: sluice.v1.ApplyServiceRequest
+	(*ScaleServiceRequest)(nil),       // 168: sluice.v1.ScaleServiceRequest
+	(*DeleteServiceRequest)(nil),      // 169: sluice.v1.DeleteServiceRequest
+	(*StoredFiles)(nil),               // 170: sluice.v1.StoredFiles
+	(*SafeCopy)(nil),                  // 171: sluice.v1.SafeCopy
+	(*Usage)(nil),                     // 172: sluice.v1.Usage
+	(*NextStep)(nil),                  // 173: sluice.v1.NextStep
+	(*DayCost)(nil),                   // 174: sluice.v1.DayCost
+	(*StopPreview)(nil),               // 175: sluice.v1.StopPreview
+	(*CoinAmount)(nil),                // 176: sluice.v1.CoinAmount
+	(*User)(nil),                      // 177: sluice.v1.User
+	(*TendDevicesRequest)(nil),        // 178: sluice.v1.TendDevicesRequest
+	(*SignalJobRequest)(nil),          // 179: sluice.v1.SignalJobRequest
+	(*ListJobFilesRequest)(nil),       // 180: sluice.v1.ListJobFilesRequest
+	(*DeleteJobFilesRequest)(nil),     // 181: sluice.v1.DeleteJobFilesRequest
+	(*GetDiskUsageRequest)(nil),       // 182: sluice.v1.GetDiskUsageRequest
+	(*SaveDataSetRequest)(nil),        // 183: sluice.v1.SaveDataSetRequest
+	(*Visit)(nil),                     // 184: sluice.v1.Visit
+	(*ReadJobFilesRequest)(nil),       // 185: sluice.v1.ReadJobFilesRequest
+	(*ListServicesRequest)(nil),       // 186: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),         // 187: sluice.v1.GetServiceRequest
+	(*ListEndpointsRequest)(nil),      // 188: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),     // 189: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),    // 190: sluice.v1.ComparePoliciesRequest
+	(*GetAnswerProgressRequest)(nil),  // 191: sluice.v1.GetAnswerProgressRequest
+	(*GetPlanAheadRequest)(nil),       // 192: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),           // 193: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),          // 194: sluice.v1.PriceRentRequest
+	(*GetTrendRequest)(nil),           // 195: sluice.v1.GetTrendRequest
+	(*PastRequest)(nil),               // 196: sluice.v1.PastRequest
+	(*GetBooksRequest)(nil),           // 197: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),         // 198: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),         // 199: sluice.v1.CloseMonthRequest
+	(*ReviewMonthRequest)(nil),        // 200: sluice.v1.ReviewMonthRequest
+	(*ImportPaymentsRequest)(nil),     // 201: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),       // 202: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),        // 203: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),         // 204: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),            // 205: sluice.v1.RepriceRequest
+	(*ListStatementsRequest)(nil),     // 206: sluice.v1.ListStatementsRequest
+	(*GiveCreditRequest)(nil),         // 207: sluice.v1.GiveCreditRequest
+	(*GetBridgeRequest)(nil),          // 208: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),     // 209: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),        // 210: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),         // 211: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),        // 212: sluice.v1.RevokeTokenRequest
+	(*ListUsersRequest)(nil),          // 213: sluice.v1.ListUsersRequest
+	(*GetUserRequest)(nil),            // 214: sluice.v1.GetUserRequest
+	(*RemoveUserRequest)(nil),         // 215: sluice.v1.RemoveUserRequest
+	(*SetSecretRequest)(nil),          // 216: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),        // 217: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),       // 218: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),      // 219: sluice.v1.RotateSecretsRequest
+	(*ListReceiversRequest)(nil),      // 220: sluice.v1.ListReceiversRequest
+	(*SetReceiverRequest)(nil),        // 221: sluice.v1.SetReceiverRequest
+	(*DeleteReceiverRequest)(nil),     // 222: sluice.v1.DeleteReceiverRequest
+	(*TestReceiverRequest)(nil),       // 223: sluice.v1.TestReceiverRequest
+	(*FindTelegramChatsRequest)(nil),  // 224: sluice.v1.FindTelegramChatsRequest
+	(*RemoveTenantRequest)(nil),       // 225: sluice.v1.RemoveTenantRequest
+	(*ListIncidentsRequest)(nil),      // 226: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),       // 227: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),       // 228: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),          // 229: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),       // 230: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),        // 231: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),          // 232: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),           // 233: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),        // 234: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),         // 235: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),        // 236: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),           // 237: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),          // 238: sluice.v1.GetCallerRequest
+	(*ListLegacyRequest)(nil),         // 239: sluice.v1.ListLegacyRequest
+	(*TendDevicesResponse)(nil),       // 240: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),         // 241: sluice.v1.SignalJobResponse
+	(*FileList)(nil),                  // 242: sluice.v1.FileList
+	(*GetDiskUsageResponse)(nil),      // 243: sluice.v1.GetDiskUsageResponse
+	(*SaveDataSetResponse)(nil),       // 244: sluice.v1.SaveDataSetResponse
+	(*VisitReply)(nil),                // 245: sluice.v1.VisitReply
+	(*ReadJobFilesResponse)(nil),      // 246: sluice.v1.ReadJobFilesResponse
+	(*ApplyServiceResponse)(nil),      // 247: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),      // 248: sluice.v1.ListServicesResponse
+	(*Service)(nil),                   // 249: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),     // 250: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),               // 251: sluice.v1.Obligations
+	(*PolicyComparison)(nil),          // 252: sluice.v1.PolicyComparison
+	(*AnswerProgress)(nil),            // 253: sluice.v1.AnswerProgress
+	(*PlanAhead)(nil),                 // 254: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                  // 255: sluice.v1.JobPrice
+	(*RentPrices)(nil),                // 256: sluice.v1.RentPrices
+	(*Trend)(nil),                     // 257: sluice.v1.Trend
+	(*PlaceTrend)(nil),                // 258: sluice.v1.PlaceTrend
+	(*Dip)(nil),                       // 259: sluice.v1.Dip
+	(*PastIncidents)(nil),             // 260: sluice.v1.PastIncidents
+	(*Books)(nil),                     // 261: sluice.v1.Books
+	(*ListMonthsResponse)(nil),        // 262: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                     // 263: sluice.v1.Month
+	(*MonthReview)(nil),               // 264: sluice.v1.MonthReview
+	(*ImportPaymentsResponse)(nil),    // 265: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),      // 266: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),       // 267: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),             // 268: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),           // 269: sluice.v1.RepriceResponse
+	(*ListStatementsResponse)(nil),    // 270: sluice.v1.ListStatementsResponse
+	(*GiveCreditResponse)(nil),        // 271: sluice.v1.GiveCreditResponse
+	(*Bridge)(nil),                    // 272: sluice.v1.Bridge
+	(*TenantCosts)(nil),               // 273: sluice.v1.TenantCosts
+	(*BooksFile)(nil),                 // 274: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),        // 275: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),       // 276: sluice.v1.RevokeTokenResponse
+	(*ListUsersResponse)(nil),         // 277: sluice.v1.ListUsersResponse
+	(*UserDetails)(nil),               // 278: sluice.v1.UserDetails
+	(*UserRemoval)(nil),               // 279: sluice.v1.UserRemoval
+	(*Secret)(nil),                    // 280: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),       // 281: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),     // 282: sluice.v1.RotateSecretsResponse
+	(*ListReceiversResponse)(nil),     // 283: sluice.v1.ListReceiversResponse
+	(*Receiver)(nil),                  // 284: sluice.v1.Receiver
+	(*TestReceiverResponse)(nil),      // 285: sluice.v1.TestReceiverResponse
+	(*FindTelegramChatsResponse)(nil), // 286: sluice.v1.FindTelegramChatsResponse
+	(*TenantRemoval)(nil),             // 287: sluice.v1.TenantRemoval
+	(*ListIncidentsResponse)(nil),     // 288: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                  // 289: sluice.v1.Incident
+	(*ListAuditResponse)(nil),         // 290: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),                 // 291: sluice.v1.AuditHead
+	(*AuditVerification)(nil),         // 292: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),         // 293: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                     // 294: sluice.v1.Proof
+	(*Quarters)(nil),                  // 295: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),        // 296: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),       // 297: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),          // 298: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                    // 299: sluice.v1.Caller
+	(*ListLegacyResponse)(nil),        // 300: sluice.v1.ListLegacyResponse
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -16152,20 +16396,20 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	12,  // 8: sluice.v1.Status.all_mining:type_name -> sluice.v1.MoneyPerHour
 	12,  // 9: sluice.v1.Status.all_parked:type_name -> sluice.v1.MoneyPerHour
 	26,  // 10: sluice.v1.Status.targets:type_name -> sluice.v1.TargetStatus
-	154, // 11: sluice.v1.Status.config_condition:type_name -> sluice.v1.Condition
+	157, // 11: sluice.v1.Status.config_condition:type_name -> sluice.v1.Condition
 	7,   // 12: sluice.v1.Status.sites:type_name -> sluice.v1.SiteStatus
 	4,   // 13: sluice.v1.Status.budgets:type_name -> sluice.v1.Budget
 	9,   // 14: sluice.v1.Status.in_use:type_name -> sluice.v1.InUse
 	18,  // 15: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
 	16,  // 16: sluice.v1.Status.hashprices:type_name -> sluice.v1.CoinHashprice
-	155, // 17: sluice.v1.Status.drains:type_name -> sluice.v1.DrainGroup
-	156, // 18: sluice.v1.Status.hashrates:type_name -> sluice.v1.Hashrate
+	158, // 17: sluice.v1.Status.drains:type_name -> sluice.v1.DrainGroup
+	159, // 18: sluice.v1.Status.hashrates:type_name -> sluice.v1.Hashrate
 	5,   // 19: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
 	5,   // 20: sluice.v1.SiteStatus.demand_charges:type_name -> sluice.v1.HighestDraw
 	6,   // 21: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
-	157, // 22: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
-	158, // 23: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
-	148, // 24: sluice.v1.MoneyPerHour.revenue_by_kind:type_name -> sluice.v1.MoneyPerHour.RevenueByKindEntry
+	160, // 22: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
+	161, // 23: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
+	151, // 24: sluice.v1.MoneyPerHour.revenue_by_kind:type_name -> sluice.v1.MoneyPerHour.RevenueByKindEntry
 	17,  // 25: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
 	21,  // 26: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
 	24,  // 27: sluice.v1.ListCoinsResponse.coins:type_name -> sluice.v1.ListedCoin
@@ -16182,345 +16426,349 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	40,  // 38: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
 	10,  // 39: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
 	42,  // 40: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
-	159, // 41: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
+	162, // 41: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
 	41,  // 42: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
-	160, // 43: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
+	163, // 43: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
 	45,  // 44: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
 	1,   // 45: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
 	12,  // 46: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
-	161, // 47: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
-	48,  // 48: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
-	49,  // 49: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
-	162, // 50: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
-	78,  // 51: sluice.v1.Gpu.cooling:type_name -> sluice.v1.GpuCooling
+	164, // 47: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
+	51,  // 48: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
+	52,  // 49: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
+	165, // 50: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
+	81,  // 51: sluice.v1.Gpu.cooling:type_name -> sluice.v1.GpuCooling
 	47,  // 52: sluice.v1.Gpu.pools:type_name -> sluice.v1.GpuPool
 	46,  // 53: sluice.v1.Gpu.conditions:type_name -> sluice.v1.GpuCondition
-	68,  // 54: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
-	68,  // 55: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
-	149, // 56: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
-	150, // 57: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
-	151, // 58: sluice.v1.ListJobsResponse.actionable:type_name -> sluice.v1.ListJobsResponse.ActionableEntry
-	163, // 59: sluice.v1.PreviewStopsRequest.drain:type_name -> sluice.v1.DrainNodesRequest
-	65,  // 60: sluice.v1.PreviewStopsRequest.update_job:type_name -> sluice.v1.UpdateJobRequest
-	164, // 61: sluice.v1.PreviewStopsRequest.apply_service:type_name -> sluice.v1.ApplyServiceRequest
-	165, // 62: sluice.v1.PreviewStopsRequest.scale_service:type_name -> sluice.v1.ScaleServiceRequest
-	166, // 63: sluice.v1.PreviewStopsRequest.delete_service:type_name -> sluice.v1.DeleteServiceRequest
-	99,  // 64: sluice.v1.PreviewStopsRequest.policy:type_name -> sluice.v1.PlanPolicyRequest
-	65,  // 65: sluice.v1.PreviewStopsRequest.update_jobs:type_name -> sluice.v1.UpdateJobRequest
-	61,  // 66: sluice.v1.ChangeJobsRequest.changes:type_name -> sluice.v1.JobChange
-	65,  // 67: sluice.v1.JobChange.update:type_name -> sluice.v1.UpdateJobRequest
-	56,  // 68: sluice.v1.JobChange.hold:type_name -> sluice.v1.HoldJobRequest
-	57,  // 69: sluice.v1.JobChange.release:type_name -> sluice.v1.ReleaseJobRequest
-	58,  // 70: sluice.v1.JobChange.requeue:type_name -> sluice.v1.RequeueJobRequest
-	55,  // 71: sluice.v1.JobChange.cancel:type_name -> sluice.v1.CancelJobRequest
-	63,  // 72: sluice.v1.ChangeJobsResponse.results:type_name -> sluice.v1.JobChangeResult
-	68,  // 73: sluice.v1.JobChangeResult.job:type_name -> sluice.v1.Job
-	64,  // 74: sluice.v1.JobChangeResult.refusal:type_name -> sluice.v1.JobChangeRefusal
-	66,  // 75: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
-	152, // 76: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
-	67,  // 77: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
-	0,   // 78: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
-	73,  // 79: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
-	75,  // 80: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
-	71,  // 81: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
-	72,  // 82: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
-	70,  // 83: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
-	74,  // 84: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
-	69,  // 85: sluice.v1.Job.trial:type_name -> sluice.v1.StartTrial
-	167, // 86: sluice.v1.Job.stored:type_name -> sluice.v1.StoredFiles
-	168, // 87: sluice.v1.Job.safe:type_name -> sluice.v1.SafeCopy
-	153, // 88: sluice.v1.Job.sweep_phases:type_name -> sluice.v1.Job.SweepPhasesEntry
-	0,   // 89: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
-	71,  // 90: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
-	72,  // 91: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
-	169, // 92: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
-	45,  // 93: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
-	13,  // 94: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
-	83,  // 95: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
-	84,  // 96: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
-	115, // 97: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
-	36,  // 98: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
-	15,  // 99: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
-	16,  // 100: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
-	170, // 101: sluice.v1.GpuExplanation.steps:type_name -> sluice.v1.NextStep
-	83,  // 102: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
-	0,   // 103: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
-	68,  // 104: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
-	13,  // 105: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
-	0,   // 106: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
-	36,  // 107: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
-	170, // 108: sluice.v1.JobExplanation.steps:type_name -> sluice.v1.NextStep
-	170, // 109: sluice.v1.JobExplanation.actions:type_name -> sluice.v1.NextStep
-	94,  // 110: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
-	93,  // 111: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
-	89,  // 112: sluice.v1.ListPoliciesResponse.contracts:type_name -> sluice.v1.ContractPeriod
-	90,  // 113: sluice.v1.ListPoliciesResponse.schema:type_name -> sluice.v1.PolicySchema
-	91,  // 114: sluice.v1.PolicySchema.kinds:type_name -> sluice.v1.KindSchema
-	92,  // 115: sluice.v1.KindSchema.keys:type_name -> sluice.v1.KeySchema
-	95,  // 116: sluice.v1.Policy.pool_use:type_name -> sluice.v1.PoolUse
-	98,  // 117: sluice.v1.CheckPoolResponse.logins:type_name -> sluice.v1.PoolLogin
-	106, // 118: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
-	26,  // 119: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
-	37,  // 120: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
-	102, // 121: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
-	106, // 122: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
-	107, // 123: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
-	102, // 124: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
-	106, // 125: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
-	111, // 126: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
-	12,  // 127: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
-	12,  // 128: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
-	26,  // 129: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
-	37,  // 130: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
-	171, // 131: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	171, // 132: sluice.v1.PolicyPlan.week:type_name -> sluice.v1.DayCost
-	171, // 133: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
-	171, // 134: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	110, // 135: sluice.v1.PolicyPlan.lines:type_name -> sluice.v1.PreviewLine
-	108, // 136: sluice.v1.PolicyPlan.effects:type_name -> sluice.v1.PlannedEffect
-	172, // 137: sluice.v1.PolicyPlan.stops:type_name -> sluice.v1.StopPreview
-	109, // 138: sluice.v1.PlannedEffect.before:type_name -> sluice.v1.PlannedOrder
-	109, // 139: sluice.v1.PlannedEffect.after:type_name -> sluice.v1.PlannedOrder
-	114, // 140: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	116, // 141: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	115, // 142: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 143: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	120, // 144: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	119, // 145: sluice.v1.Fleet.places:type_name -> sluice.v1.PlaceMoney
-	116, // 146: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	123, // 147: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	124, // 148: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	125, // 149: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	126, // 150: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	115, // 151: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	131, // 152: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	133, // 153: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	130, // 154: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	132, // 155: sluice.v1.Money.days:type_name -> sluice.v1.MoneyDay
-	129, // 156: sluice.v1.Money.later_corrections:type_name -> sluice.v1.LaterCorrection
-	173, // 157: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	136, // 158: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	137, // 159: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	116, // 160: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	138, // 161: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	173, // 162: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	174, // 163: sluice.v1.IssueTokenResponse.namesakes:type_name -> sluice.v1.User
-	145, // 164: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	146, // 165: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	147, // 166: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 167: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	38,  // 168: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	43,  // 169: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	79,  // 170: sluice.v1.Operator.GpuLogs:input_type -> sluice.v1.GpuLogsRequest
-	175, // 171: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	50,  // 172: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	52,  // 173: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	54,  // 174: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	55,  // 175: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	56,  // 176: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	57,  // 177: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	58,  // 178: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	59,  // 179: sluice.v1.Operator.PreviewStops:input_type -> sluice.v1.PreviewStopsRequest
-	65,  // 180: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	60,  // 181: sluice.v1.Operator.ChangeJobs:input_type -> sluice.v1.ChangeJobsRequest
-	76,  // 182: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	176, // 183: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	177, // 184: sluice.v1.Operator.ListJobFiles:input_type -> sluice.v1.ListJobFilesRequest
-	178, // 185: sluice.v1.Operator.DeleteJobFiles:input_type -> sluice.v1.DeleteJobFilesRequest
-	179, // 186: sluice.v1.Operator.GetDiskUsage:input_type -> sluice.v1.GetDiskUsageRequest
-	180, // 187: sluice.v1.Operator.SaveDataSet:input_type -> sluice.v1.SaveDataSetRequest
-	181, // 188: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	182, // 189: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
-	181, // 190: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
-	164, // 191: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	165, // 192: sluice.v1.Operator.ScaleService:input_type -> sluice.v1.ScaleServiceRequest
-	183, // 193: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	184, // 194: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	166, // 195: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	185, // 196: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	81,  // 197: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	85,  // 198: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	34,  // 199: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	27,  // 200: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	30,  // 201: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	87,  // 202: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	99,  // 203: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	186, // 204: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	187, // 205: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	188, // 206: sluice.v1.Operator.GetAnswerProgress:input_type -> sluice.v1.GetAnswerProgressRequest
-	189, // 207: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	190, // 208: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	191, // 209: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	100, // 210: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	103, // 211: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	105, // 212: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	112, // 213: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	117, // 214: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	121, // 215: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	192, // 216: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
-	193, // 217: sluice.v1.Operator.GetPlaceTrend:input_type -> sluice.v1.PastRequest
-	193, // 218: sluice.v1.Operator.ExplainDip:input_type -> sluice.v1.PastRequest
-	193, // 219: sluice.v1.Operator.ListPastIncidents:input_type -> sluice.v1.PastRequest
-	127, // 220: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	194, // 221: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	195, // 222: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	196, // 223: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	197, // 224: sluice.v1.Operator.ReviewMonth:input_type -> sluice.v1.ReviewMonthRequest
-	198, // 225: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	199, // 226: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	200, // 227: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	201, // 228: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	202, // 229: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	203, // 230: sluice.v1.Operator.ListStatements:input_type -> sluice.v1.ListStatementsRequest
-	204, // 231: sluice.v1.Operator.GiveCredit:input_type -> sluice.v1.GiveCreditRequest
-	205, // 232: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	206, // 233: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	207, // 234: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	134, // 235: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	139, // 236: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	96,  // 237: sluice.v1.Operator.CheckPool:input_type -> sluice.v1.CheckPoolRequest
-	19,  // 238: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	22,  // 239: sluice.v1.Operator.ListCoins:input_type -> sluice.v1.ListCoinsRequest
-	141, // 240: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	208, // 241: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	209, // 242: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	210, // 243: sluice.v1.Operator.ListUsers:input_type -> sluice.v1.ListUsersRequest
-	211, // 244: sluice.v1.Operator.GetUser:input_type -> sluice.v1.GetUserRequest
-	212, // 245: sluice.v1.Operator.RemoveUser:input_type -> sluice.v1.RemoveUserRequest
-	213, // 246: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	214, // 247: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	215, // 248: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	216, // 249: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	217, // 250: sluice.v1.Operator.ListReceivers:input_type -> sluice.v1.ListReceiversRequest
-	218, // 251: sluice.v1.Operator.SetReceiver:input_type -> sluice.v1.SetReceiverRequest
-	219, // 252: sluice.v1.Operator.DeleteReceiver:input_type -> sluice.v1.DeleteReceiverRequest
-	220, // 253: sluice.v1.Operator.TestReceiver:input_type -> sluice.v1.TestReceiverRequest
-	221, // 254: sluice.v1.Operator.FindTelegramChats:input_type -> sluice.v1.FindTelegramChatsRequest
-	222, // 255: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	223, // 256: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	224, // 257: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	225, // 258: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	226, // 259: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	227, // 260: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	228, // 261: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	229, // 262: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	230, // 263: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	231, // 264: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	232, // 265: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	233, // 266: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	234, // 267: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	235, // 268: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	236, // 269: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	143, // 270: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 271: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	39,  // 272: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	44,  // 273: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	80,  // 274: sluice.v1.Operator.GpuLogs:output_type -> sluice.v1.GpuLogsResponse
-	237, // 275: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	51,  // 276: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	53,  // 277: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	68,  // 278: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	68,  // 279: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	68,  // 280: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	68,  // 281: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	68,  // 282: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	172, // 283: sluice.v1.Operator.PreviewStops:output_type -> sluice.v1.StopPreview
-	68,  // 284: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	62,  // 285: sluice.v1.Operator.ChangeJobs:output_type -> sluice.v1.ChangeJobsResponse
-	77,  // 286: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	238, // 287: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	239, // 288: sluice.v1.Operator.ListJobFiles:output_type -> sluice.v1.FileList
-	239, // 289: sluice.v1.Operator.DeleteJobFiles:output_type -> sluice.v1.FileList
-	240, // 290: sluice.v1.Operator.GetDiskUsage:output_type -> sluice.v1.GetDiskUsageResponse
-	241, // 291: sluice.v1.Operator.SaveDataSet:output_type -> sluice.v1.SaveDataSetResponse
-	242, // 292: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	243, // 293: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
-	242, // 294: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
-	244, // 295: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	244, // 296: sluice.v1.Operator.ScaleService:output_type -> sluice.v1.ApplyServiceResponse
-	245, // 297: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	246, // 298: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	246, // 299: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	247, // 300: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	82,  // 301: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	86,  // 302: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	35,  // 303: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	29,  // 304: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	31,  // 305: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	88,  // 306: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	107, // 307: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	248, // 308: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	249, // 309: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	250, // 310: sluice.v1.Operator.GetAnswerProgress:output_type -> sluice.v1.AnswerProgress
-	251, // 311: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	252, // 312: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	253, // 313: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	101, // 314: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	104, // 315: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	101, // 316: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	113, // 317: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	118, // 318: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	122, // 319: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	254, // 320: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
-	255, // 321: sluice.v1.Operator.GetPlaceTrend:output_type -> sluice.v1.PlaceTrend
-	256, // 322: sluice.v1.Operator.ExplainDip:output_type -> sluice.v1.Dip
-	257, // 323: sluice.v1.Operator.ListPastIncidents:output_type -> sluice.v1.PastIncidents
-	128, // 324: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	258, // 325: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	259, // 326: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	260, // 327: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	261, // 328: sluice.v1.Operator.ReviewMonth:output_type -> sluice.v1.MonthReview
-	262, // 329: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	263, // 330: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	264, // 331: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	265, // 332: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	266, // 333: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	267, // 334: sluice.v1.Operator.ListStatements:output_type -> sluice.v1.ListStatementsResponse
-	268, // 335: sluice.v1.Operator.GiveCredit:output_type -> sluice.v1.GiveCreditResponse
-	269, // 336: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	270, // 337: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	271, // 338: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	135, // 339: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	140, // 340: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	97,  // 341: sluice.v1.Operator.CheckPool:output_type -> sluice.v1.CheckPoolResponse
-	20,  // 342: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	23,  // 343: sluice.v1.Operator.ListCoins:output_type -> sluice.v1.ListCoinsResponse
-	142, // 344: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	272, // 345: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	273, // 346: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	274, // 347: sluice.v1.Operator.ListUsers:output_type -> sluice.v1.ListUsersResponse
-	275, // 348: sluice.v1.Operator.GetUser:output_type -> sluice.v1.UserDetails
-	276, // 349: sluice.v1.Operator.RemoveUser:output_type -> sluice.v1.UserRemoval
-	277, // 350: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	278, // 351: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	277, // 352: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	279, // 353: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	280, // 354: sluice.v1.Operator.ListReceivers:output_type -> sluice.v1.ListReceiversResponse
-	281, // 355: sluice.v1.Operator.SetReceiver:output_type -> sluice.v1.Receiver
-	281, // 356: sluice.v1.Operator.DeleteReceiver:output_type -> sluice.v1.Receiver
-	282, // 357: sluice.v1.Operator.TestReceiver:output_type -> sluice.v1.TestReceiverResponse
-	283, // 358: sluice.v1.Operator.FindTelegramChats:output_type -> sluice.v1.FindTelegramChatsResponse
-	284, // 359: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	285, // 360: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	286, // 361: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	286, // 362: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	287, // 363: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	288, // 364: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	289, // 365: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	290, // 366: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	291, // 367: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	292, // 368: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	293, // 369: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	294, // 370: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	295, // 371: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	296, // 372: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	297, // 373: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	144, // 374: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	271, // [271:375] is the sub-list for method output_type
-	167, // [167:271] is the sub-list for method input_type
-	167, // [167:167] is the sub-list for extension type_name
-	167, // [167:167] is the sub-list for extension extendee
-	0,   // [0:167] is the sub-list for field type_name
+	50,  // 54: sluice.v1.AllowAccountsResponse.found:type_name -> sluice.v1.FoundAccount
+	104, // 55: sluice.v1.AllowAccountsResponse.applied:type_name -> sluice.v1.ApplyPolicyResponse
+	71,  // 56: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
+	71,  // 57: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
+	152, // 58: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
+	153, // 59: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
+	154, // 60: sluice.v1.ListJobsResponse.actionable:type_name -> sluice.v1.ListJobsResponse.ActionableEntry
+	166, // 61: sluice.v1.PreviewStopsRequest.drain:type_name -> sluice.v1.DrainNodesRequest
+	68,  // 62: sluice.v1.PreviewStopsRequest.update_job:type_name -> sluice.v1.UpdateJobRequest
+	167, // 63: sluice.v1.PreviewStopsRequest.apply_service:type_name -> sluice.v1.ApplyServiceRequest
+	168, // 64: sluice.v1.PreviewStopsRequest.scale_service:type_name -> sluice.v1.ScaleServiceRequest
+	169, // 65: sluice.v1.PreviewStopsRequest.delete_service:type_name -> sluice.v1.DeleteServiceRequest
+	102, // 66: sluice.v1.PreviewStopsRequest.policy:type_name -> sluice.v1.PlanPolicyRequest
+	68,  // 67: sluice.v1.PreviewStopsRequest.update_jobs:type_name -> sluice.v1.UpdateJobRequest
+	64,  // 68: sluice.v1.ChangeJobsRequest.changes:type_name -> sluice.v1.JobChange
+	68,  // 69: sluice.v1.JobChange.update:type_name -> sluice.v1.UpdateJobRequest
+	59,  // 70: sluice.v1.JobChange.hold:type_name -> sluice.v1.HoldJobRequest
+	60,  // 71: sluice.v1.JobChange.release:type_name -> sluice.v1.ReleaseJobRequest
+	61,  // 72: sluice.v1.JobChange.requeue:type_name -> sluice.v1.RequeueJobRequest
+	58,  // 73: sluice.v1.JobChange.cancel:type_name -> sluice.v1.CancelJobRequest
+	66,  // 74: sluice.v1.ChangeJobsResponse.results:type_name -> sluice.v1.JobChangeResult
+	71,  // 75: sluice.v1.JobChangeResult.job:type_name -> sluice.v1.Job
+	67,  // 76: sluice.v1.JobChangeResult.refusal:type_name -> sluice.v1.JobChangeRefusal
+	69,  // 77: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
+	155, // 78: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
+	70,  // 79: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
+	0,   // 80: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
+	76,  // 81: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
+	78,  // 82: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
+	74,  // 83: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
+	75,  // 84: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
+	73,  // 85: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
+	77,  // 86: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
+	72,  // 87: sluice.v1.Job.trial:type_name -> sluice.v1.StartTrial
+	170, // 88: sluice.v1.Job.stored:type_name -> sluice.v1.StoredFiles
+	171, // 89: sluice.v1.Job.safe:type_name -> sluice.v1.SafeCopy
+	156, // 90: sluice.v1.Job.sweep_phases:type_name -> sluice.v1.Job.SweepPhasesEntry
+	0,   // 91: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
+	74,  // 92: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
+	75,  // 93: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
+	172, // 94: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
+	45,  // 95: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
+	13,  // 96: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
+	86,  // 97: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
+	87,  // 98: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
+	118, // 99: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
+	36,  // 100: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
+	15,  // 101: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
+	16,  // 102: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
+	173, // 103: sluice.v1.GpuExplanation.steps:type_name -> sluice.v1.NextStep
+	86,  // 104: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
+	0,   // 105: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
+	71,  // 106: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
+	13,  // 107: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
+	0,   // 108: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
+	36,  // 109: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
+	173, // 110: sluice.v1.JobExplanation.steps:type_name -> sluice.v1.NextStep
+	173, // 111: sluice.v1.JobExplanation.actions:type_name -> sluice.v1.NextStep
+	97,  // 112: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
+	96,  // 113: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
+	92,  // 114: sluice.v1.ListPoliciesResponse.contracts:type_name -> sluice.v1.ContractPeriod
+	93,  // 115: sluice.v1.ListPoliciesResponse.schema:type_name -> sluice.v1.PolicySchema
+	94,  // 116: sluice.v1.PolicySchema.kinds:type_name -> sluice.v1.KindSchema
+	95,  // 117: sluice.v1.KindSchema.keys:type_name -> sluice.v1.KeySchema
+	98,  // 118: sluice.v1.Policy.pool_use:type_name -> sluice.v1.PoolUse
+	101, // 119: sluice.v1.CheckPoolResponse.logins:type_name -> sluice.v1.PoolLogin
+	109, // 120: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
+	26,  // 121: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
+	37,  // 122: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
+	105, // 123: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
+	109, // 124: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
+	110, // 125: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
+	105, // 126: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
+	109, // 127: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
+	114, // 128: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
+	12,  // 129: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
+	12,  // 130: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
+	26,  // 131: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
+	37,  // 132: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
+	174, // 133: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
+	174, // 134: sluice.v1.PolicyPlan.week:type_name -> sluice.v1.DayCost
+	174, // 135: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
+	174, // 136: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	113, // 137: sluice.v1.PolicyPlan.lines:type_name -> sluice.v1.PreviewLine
+	111, // 138: sluice.v1.PolicyPlan.effects:type_name -> sluice.v1.PlannedEffect
+	175, // 139: sluice.v1.PolicyPlan.stops:type_name -> sluice.v1.StopPreview
+	112, // 140: sluice.v1.PlannedEffect.before:type_name -> sluice.v1.PlannedOrder
+	112, // 141: sluice.v1.PlannedEffect.after:type_name -> sluice.v1.PlannedOrder
+	117, // 142: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	119, // 143: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	118, // 144: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 145: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	123, // 146: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	122, // 147: sluice.v1.Fleet.places:type_name -> sluice.v1.PlaceMoney
+	119, // 148: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	126, // 149: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	127, // 150: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	128, // 151: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	129, // 152: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	118, // 153: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	134, // 154: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	136, // 155: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	133, // 156: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	135, // 157: sluice.v1.Money.days:type_name -> sluice.v1.MoneyDay
+	132, // 158: sluice.v1.Money.later_corrections:type_name -> sluice.v1.LaterCorrection
+	176, // 159: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	139, // 160: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	140, // 161: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	119, // 162: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	141, // 163: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	176, // 164: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	177, // 165: sluice.v1.IssueTokenResponse.namesakes:type_name -> sluice.v1.User
+	148, // 166: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	149, // 167: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	150, // 168: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 169: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	38,  // 170: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	43,  // 171: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	82,  // 172: sluice.v1.Operator.GpuLogs:input_type -> sluice.v1.GpuLogsRequest
+	178, // 173: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	53,  // 174: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	55,  // 175: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	57,  // 176: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	58,  // 177: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	59,  // 178: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	60,  // 179: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	61,  // 180: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	62,  // 181: sluice.v1.Operator.PreviewStops:input_type -> sluice.v1.PreviewStopsRequest
+	68,  // 182: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	63,  // 183: sluice.v1.Operator.ChangeJobs:input_type -> sluice.v1.ChangeJobsRequest
+	79,  // 184: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	179, // 185: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	180, // 186: sluice.v1.Operator.ListJobFiles:input_type -> sluice.v1.ListJobFilesRequest
+	181, // 187: sluice.v1.Operator.DeleteJobFiles:input_type -> sluice.v1.DeleteJobFilesRequest
+	182, // 188: sluice.v1.Operator.GetDiskUsage:input_type -> sluice.v1.GetDiskUsageRequest
+	183, // 189: sluice.v1.Operator.SaveDataSet:input_type -> sluice.v1.SaveDataSetRequest
+	184, // 190: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	185, // 191: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
+	184, // 192: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
+	167, // 193: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	168, // 194: sluice.v1.Operator.ScaleService:input_type -> sluice.v1.ScaleServiceRequest
+	186, // 195: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	187, // 196: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	169, // 197: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	188, // 198: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	84,  // 199: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	88,  // 200: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	34,  // 201: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	27,  // 202: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	30,  // 203: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	90,  // 204: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	102, // 205: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	189, // 206: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	190, // 207: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	191, // 208: sluice.v1.Operator.GetAnswerProgress:input_type -> sluice.v1.GetAnswerProgressRequest
+	192, // 209: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	193, // 210: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	194, // 211: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	103, // 212: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	106, // 213: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	108, // 214: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	115, // 215: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	120, // 216: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	124, // 217: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	195, // 218: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
+	196, // 219: sluice.v1.Operator.GetPlaceTrend:input_type -> sluice.v1.PastRequest
+	196, // 220: sluice.v1.Operator.ExplainDip:input_type -> sluice.v1.PastRequest
+	196, // 221: sluice.v1.Operator.ListPastIncidents:input_type -> sluice.v1.PastRequest
+	130, // 222: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	197, // 223: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	198, // 224: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	199, // 225: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	200, // 226: sluice.v1.Operator.ReviewMonth:input_type -> sluice.v1.ReviewMonthRequest
+	201, // 227: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	202, // 228: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	203, // 229: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	204, // 230: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	205, // 231: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	206, // 232: sluice.v1.Operator.ListStatements:input_type -> sluice.v1.ListStatementsRequest
+	207, // 233: sluice.v1.Operator.GiveCredit:input_type -> sluice.v1.GiveCreditRequest
+	208, // 234: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	209, // 235: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	210, // 236: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	137, // 237: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	142, // 238: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	99,  // 239: sluice.v1.Operator.CheckPool:input_type -> sluice.v1.CheckPoolRequest
+	48,  // 240: sluice.v1.Operator.AllowAccounts:input_type -> sluice.v1.AllowAccountsRequest
+	19,  // 241: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	22,  // 242: sluice.v1.Operator.ListCoins:input_type -> sluice.v1.ListCoinsRequest
+	144, // 243: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	211, // 244: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	212, // 245: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	213, // 246: sluice.v1.Operator.ListUsers:input_type -> sluice.v1.ListUsersRequest
+	214, // 247: sluice.v1.Operator.GetUser:input_type -> sluice.v1.GetUserRequest
+	215, // 248: sluice.v1.Operator.RemoveUser:input_type -> sluice.v1.RemoveUserRequest
+	216, // 249: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	217, // 250: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	218, // 251: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	219, // 252: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	220, // 253: sluice.v1.Operator.ListReceivers:input_type -> sluice.v1.ListReceiversRequest
+	221, // 254: sluice.v1.Operator.SetReceiver:input_type -> sluice.v1.SetReceiverRequest
+	222, // 255: sluice.v1.Operator.DeleteReceiver:input_type -> sluice.v1.DeleteReceiverRequest
+	223, // 256: sluice.v1.Operator.TestReceiver:input_type -> sluice.v1.TestReceiverRequest
+	224, // 257: sluice.v1.Operator.FindTelegramChats:input_type -> sluice.v1.FindTelegramChatsRequest
+	225, // 258: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	226, // 259: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	227, // 260: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	228, // 261: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	229, // 262: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	230, // 263: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	231, // 264: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	232, // 265: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	233, // 266: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	234, // 267: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	235, // 268: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	236, // 269: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	237, // 270: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	238, // 271: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	239, // 272: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	146, // 273: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 274: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	39,  // 275: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	44,  // 276: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	83,  // 277: sluice.v1.Operator.GpuLogs:output_type -> sluice.v1.GpuLogsResponse
+	240, // 278: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	54,  // 279: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	56,  // 280: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	71,  // 281: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	71,  // 282: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	71,  // 283: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	71,  // 284: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	71,  // 285: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	175, // 286: sluice.v1.Operator.PreviewStops:output_type -> sluice.v1.StopPreview
+	71,  // 287: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	65,  // 288: sluice.v1.Operator.ChangeJobs:output_type -> sluice.v1.ChangeJobsResponse
+	80,  // 289: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	241, // 290: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	242, // 291: sluice.v1.Operator.ListJobFiles:output_type -> sluice.v1.FileList
+	242, // 292: sluice.v1.Operator.DeleteJobFiles:output_type -> sluice.v1.FileList
+	243, // 293: sluice.v1.Operator.GetDiskUsage:output_type -> sluice.v1.GetDiskUsageResponse
+	244, // 294: sluice.v1.Operator.SaveDataSet:output_type -> sluice.v1.SaveDataSetResponse
+	245, // 295: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	246, // 296: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
+	245, // 297: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
+	247, // 298: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	247, // 299: sluice.v1.Operator.ScaleService:output_type -> sluice.v1.ApplyServiceResponse
+	248, // 300: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	249, // 301: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	249, // 302: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	250, // 303: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	85,  // 304: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	89,  // 305: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	35,  // 306: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	29,  // 307: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	31,  // 308: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	91,  // 309: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	110, // 310: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	251, // 311: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	252, // 312: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	253, // 313: sluice.v1.Operator.GetAnswerProgress:output_type -> sluice.v1.AnswerProgress
+	254, // 314: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	255, // 315: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	256, // 316: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	104, // 317: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	107, // 318: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	104, // 319: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	116, // 320: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	121, // 321: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	125, // 322: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	257, // 323: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
+	258, // 324: sluice.v1.Operator.GetPlaceTrend:output_type -> sluice.v1.PlaceTrend
+	259, // 325: sluice.v1.Operator.ExplainDip:output_type -> sluice.v1.Dip
+	260, // 326: sluice.v1.Operator.ListPastIncidents:output_type -> sluice.v1.PastIncidents
+	131, // 327: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	261, // 328: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	262, // 329: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	263, // 330: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	264, // 331: sluice.v1.Operator.ReviewMonth:output_type -> sluice.v1.MonthReview
+	265, // 332: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	266, // 333: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	267, // 334: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	268, // 335: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	269, // 336: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	270, // 337: sluice.v1.Operator.ListStatements:output_type -> sluice.v1.ListStatementsResponse
+	271, // 338: sluice.v1.Operator.GiveCredit:output_type -> sluice.v1.GiveCreditResponse
+	272, // 339: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	273, // 340: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	274, // 341: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	138, // 342: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	143, // 343: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	100, // 344: sluice.v1.Operator.CheckPool:output_type -> sluice.v1.CheckPoolResponse
+	49,  // 345: sluice.v1.Operator.AllowAccounts:output_type -> sluice.v1.AllowAccountsResponse
+	20,  // 346: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	23,  // 347: sluice.v1.Operator.ListCoins:output_type -> sluice.v1.ListCoinsResponse
+	145, // 348: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	275, // 349: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	276, // 350: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	277, // 351: sluice.v1.Operator.ListUsers:output_type -> sluice.v1.ListUsersResponse
+	278, // 352: sluice.v1.Operator.GetUser:output_type -> sluice.v1.UserDetails
+	279, // 353: sluice.v1.Operator.RemoveUser:output_type -> sluice.v1.UserRemoval
+	280, // 354: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	281, // 355: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	280, // 356: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	282, // 357: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	283, // 358: sluice.v1.Operator.ListReceivers:output_type -> sluice.v1.ListReceiversResponse
+	284, // 359: sluice.v1.Operator.SetReceiver:output_type -> sluice.v1.Receiver
+	284, // 360: sluice.v1.Operator.DeleteReceiver:output_type -> sluice.v1.Receiver
+	285, // 361: sluice.v1.Operator.TestReceiver:output_type -> sluice.v1.TestReceiverResponse
+	286, // 362: sluice.v1.Operator.FindTelegramChats:output_type -> sluice.v1.FindTelegramChatsResponse
+	287, // 363: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	288, // 364: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	289, // 365: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	289, // 366: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	290, // 367: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	291, // 368: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	292, // 369: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	293, // 370: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	294, // 371: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	295, // 372: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	296, // 373: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	297, // 374: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	298, // 375: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	299, // 376: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	300, // 377: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	147, // 378: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	274, // [274:379] is the sub-list for method output_type
+	169, // [169:274] is the sub-list for method input_type
+	169, // [169:169] is the sub-list for extension type_name
+	169, // [169:169] is the sub-list for extension extendee
+	0,   // [0:169] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }
@@ -16556,18 +16804,18 @@ func file_sluice_v1_operator_proto_init() {
 	file_sluice_v1_usage_proto_init()
 	file_sluice_v1_operator_proto_msgTypes[3].OneofWrappers = []any{}
 	file_sluice_v1_operator_proto_msgTypes[26].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[65].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[75].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[132].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[133].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[141].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[68].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[78].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[135].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[136].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[144].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_operator_proto_rawDesc), len(file_sluice_v1_operator_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   154,
+			NumMessages:   157,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -90,6 +90,7 @@ const (
 	Operator_GetPower_FullMethodName          = "/sluice.v1.Operator/GetPower"
 	Operator_VerifyLedger_FullMethodName      = "/sluice.v1.Operator/VerifyLedger"
 	Operator_CheckPool_FullMethodName         = "/sluice.v1.Operator/CheckPool"
+	Operator_AllowAccounts_FullMethodName     = "/sluice.v1.Operator/AllowAccounts"
 	Operator_CheckFeed_FullMethodName         = "/sluice.v1.Operator/CheckFeed"
 	Operator_ListCoins_FullMethodName         = "/sluice.v1.Operator/ListCoins"
 	Operator_IssueToken_FullMethodName        = "/sluice.v1.Operator/IssueToken"
@@ -261,6 +262,8 @@ type OperatorClient interface {
 	VerifyLedger(ctx context.Context, in *VerifyLedgerRequest, opts ...grpc.CallOption) (*LedgerVerification, error)
 	// CheckPool logs in at each address of a Pool, from this server. It sends no share.
 	CheckPool(ctx context.Context, in *CheckPoolRequest, opts ...grpc.CallOption) (*CheckPoolResponse, error)
+	// AllowAccounts lists the pool accounts in one owner's ASICs, and adds some to its allowed accounts. It writes into no machine.
+	AllowAccounts(ctx context.Context, in *AllowAccountsRequest, opts ...grpc.CallOption) (*AllowAccountsResponse, error)
 	// CheckFeed reads a feed of the policy now and shows what it says.
 	CheckFeed(ctx context.Context, in *CheckFeedRequest, opts ...grpc.CallOption) (*FeedSeries, error)
 	// ListCoins ranks WhatToMine's coins for the fleet's devices, and advises those that pay twice as much as the policy's.
@@ -1084,6 +1087,16 @@ func (c *operatorClient) CheckPool(ctx context.Context, in *CheckPoolRequest, op
 	return out, nil
 }
 
+func (c *operatorClient) AllowAccounts(ctx context.Context, in *AllowAccountsRequest, opts ...grpc.CallOption) (*AllowAccountsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AllowAccountsResponse)
+	err := c.cc.Invoke(ctx, Operator_AllowAccounts_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *operatorClient) CheckFeed(ctx context.Context, in *CheckFeedRequest, opts ...grpc.CallOption) (*FeedSeries, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(FeedSeries)
@@ -1559,6 +1572,8 @@ type OperatorServer interface {
 	VerifyLedger(context.Context, *VerifyLedgerRequest) (*LedgerVerification, error)
 	// CheckPool logs in at each address of a Pool, from this server. It sends no share.
 	CheckPool(context.Context, *CheckPoolRequest) (*CheckPoolResponse, error)
+	// AllowAccounts lists the pool accounts in one owner's ASICs, and adds some to its allowed accounts. It writes into no machine.
+	AllowAccounts(context.Context, *AllowAccountsRequest) (*AllowAccountsResponse, error)
 	// CheckFeed reads a feed of the policy now and shows what it says.
 	CheckFeed(context.Context, *CheckFeedRequest) (*FeedSeries, error)
 	// ListCoins ranks WhatToMine's coins for the fleet's devices, and advises those that pay twice as much as the policy's.
@@ -1842,6 +1857,9 @@ func (UnimplementedOperatorServer) VerifyLedger(context.Context, *VerifyLedgerRe
 }
 func (UnimplementedOperatorServer) CheckPool(context.Context, *CheckPoolRequest) (*CheckPoolResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CheckPool not implemented")
+}
+func (UnimplementedOperatorServer) AllowAccounts(context.Context, *AllowAccountsRequest) (*AllowAccountsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method AllowAccounts not implemented")
 }
 func (UnimplementedOperatorServer) CheckFeed(context.Context, *CheckFeedRequest) (*FeedSeries, error) {
 	return nil, status.Error(codes.Unimplemented, "method CheckFeed not implemented")
@@ -3191,6 +3209,24 @@ func _Operator_CheckPool_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Operator_AllowAccounts_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AllowAccountsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).AllowAccounts(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_AllowAccounts_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).AllowAccounts(ctx, req.(*AllowAccountsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Operator_CheckFeed_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(CheckFeedRequest)
 	if err := dec(in); err != nil {
@@ -4044,6 +4080,10 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CheckPool",
 			Handler:    _Operator_CheckPool_Handler,
+		},
+		{
+			MethodName: "AllowAccounts",
+			Handler:    _Operator_AllowAccounts_Handler,
 		},
 		{
 			MethodName: "CheckFeed",

@@ -13,8 +13,8 @@ func DeviceToProto(d workload.Device) *pb.Device {
 		Health: string(d.Health), Note: d.Note, Code: d.Code, PacePpm: int64(d.Pace), Foreign: d.Foreign, Island: d.Island, Defies: defianceToProto(d.Defies), Seat: seatToProto(d.Seat),
 		Version: d.Version, Algorithm: d.Algorithm, Partitioned: d.Partitioned, Card: CardToProto(d.Card), NodeDraw: nodeDrawToProto(d.NodeDraw),
 		PowerLimitW: int64(d.PowerLimit), FillOwner: string(d.Fill.Owner), FillWork: d.Fill.Work,
-		Slots: slotsToProto(d.Slots), SlotsUnread: d.Slots == workload.UnreadSlots, PowerRange: powerRangeToProto(d.PowerRange),
-		Symptoms: uint32(d.Symptoms), Conditions: conditionsToProto(d.Conditions)}
+		Slots: slotsToProto(d.Slots), SlotsUnread: d.Slots == workload.UnreadSlots, SlotsBlank: d.Slots == workload.BlankSlots,
+		PowerRange: powerRangeToProto(d.PowerRange), Symptoms: uint32(d.Symptoms), Conditions: conditionsToProto(d.Conditions)}
 }
 
 // DeviceFromProto converts a device. What it holds is as trustworthy as the
@@ -59,6 +59,9 @@ func slotsToProto(slots workload.PoolSlots) (list []*pb.PoolSlot) {
 func slotsFromProto(d *pb.Device) workload.PoolSlots {
 	if d.GetSlotsUnread() {
 		return workload.UnreadSlots
+	}
+	if d.GetSlotsBlank() {
+		return workload.BlankSlots
 	}
 	var slots []workload.PoolSlot
 	for _, slot := range d.GetSlots() {

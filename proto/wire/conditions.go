@@ -12,7 +12,7 @@ const maxConditions, maxConditionMessage = 64, 1000
 
 func conditionsToProto(list workload.Conditions) (out []*pb.DeviceCondition) {
 	for _, c := range list {
-		out = append(out, &pb.DeviceCondition{Code: c.Code, Message: c.Message, Health: string(c.Health), SinceMs: int64(c.Since)})
+		out = append(out, &pb.DeviceCondition{Code: c.Code, Message: c.Message, Health: string(c.Health), SinceMs: int64(c.Since), PoolUser: c.PoolUser})
 	}
 	return out
 }
@@ -24,6 +24,7 @@ func conditionsFromProto(list []*pb.DeviceCondition) workload.Conditions {
 	for _, m := range list[:min(len(list), maxConditions)] {
 		c := workload.NewCondition(clip(m.GetCode()), workload.OneLine(m.GetMessage(), maxConditionMessage))
 		c.Since = workload.Instant(max(m.GetSinceMs(), 0))
+		c.PoolUser = workload.OneLine(m.GetPoolUser(), maxConditionMessage)
 		if health := workload.Health(m.GetHealth()); slices.Contains(known, health) {
 			c.Health = health
 		}

@@ -47,6 +47,7 @@ var routes = map[string]string{
 	"GetTrend":      apart, // It shows no document, and objects_test.go has its rights.
 	"GpuLogs":       apart,
 	"PreviewStops":  apart,
+	"AllowAccounts": apart,
 	"ListProposals": apart, "JudgeProposal": apart,
 	"ListCalls": apart, "GetProof": apart, "GetQuarters": apart,
 	"ListAudit": apart, "GetAuditHead": apart, "VerifyAudit": apart,

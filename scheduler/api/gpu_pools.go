@@ -10,15 +10,17 @@ import (
 )
 
 // addPools adds an ASIC's pools to its message, whose field Pool must be set.
-func addPools(g *sluicev1.Gpu, d *state.Device) {
+func addPools(v *state.View, g *sluicev1.Gpu, d *state.Device) {
 	g.AwaitsAdoption = d.AwaitsAdoption()
 	if d.Payees == nil {
 		return
 	}
+	g.AccountsUnchecked = v.IsUnchecked(d)
 	active := d.SlotAt(g.Pool)
 	for i, slot := range d.Slots.List() {
 		payee := d.Payees.Slots[i]
-		pool := &sluicev1.GpuPool{Pool: slot.Pool, Account: payee.Account, Worker: slot.User, Party: string(payee.Party), Active: i == active}
+		pool := &sluicev1.GpuPool{Pool: slot.Pool, Account: payee.Account, Worker: slot.User, Party: string(payee.Party), Active: i == active,
+			Excused: payee.Excused}
 		if workload.HasAccount(slot.User, payee.Account) {
 			pool.Worker = strings.TrimLeft(slot.User[len(payee.Account):], workload.WorkerSeparators)
 		}
@@ -31,6 +33,9 @@ func addPools(g *sluicev1.Gpu, d *state.Device) {
 
 // payeeSentence says whom an ASIC pays. It is empty for a device that has not reported its pools.
 func payeeSentence(d *state.Device) string {
+	if d.Slots == workload.BlankSlots && d.AwaitsAdoption() {
+		return "It has no pools, and Sluice writes none until it is adopted."
+	}
 	if d.Payees == nil || len(d.Payees.Slots) == 0 {
 		return ""
 	}
@@ -44,7 +49,7 @@ func payeeSentence(d *state.Device) string {
 		workload.PartyFormer:   ", which the policy no longer lists",
 		workload.PartyHost:     ", which is the host's and not its owner's",
 		workload.PartyCustomer: ", which is that of a customer who does not own it",
-		workload.PartyStranger: ", which has replaced yours",
+		workload.PartyStranger: ", which is not among its owner's allowed accounts",
 	}
 	text := fmt.Sprintf("%s is set to pay the account %q%s.", subject, payee.Account, whose[payee.Party])
 	if d.AwaitsAdoption() {

@@ -82,7 +82,7 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 	g.Address, g.Mac, g.Place, g.Pool, g.BoardWatts = d.Seat.Address, d.Seat.MAC, d.Seat.Place, s.Pool, int64(s.Watts)
 	g.Verdict, g.Hot = string(f.Verdict(&d, s)), s.Hot || d.HasCondition(workload.FaultOverheated)
 	g.Owner = string(d.Owner())
-	addPools(g, &d)
+	addPools(f.View, g, &d)
 	g.Card = wire.CardToProto(d.Card)
 	g.Pool = cmp.Or(g.Pool, f.minersPool(&d, s))
 	for _, b := range f.o.core.Benchmarks(d.ID) {
@@ -166,6 +166,7 @@ func (o *operator) ListGpus(ctx context.Context, req *sluicev1.ListGpusRequest) 
 	f := o.fleet(v)
 	m := &sluicev1.ListGpusResponse{Currency: f.currency}
 	visible := visibleTo(v, identity.CallerFrom(ctx))
+	hasPools := false
 	for _, id := range v.DeviceIDs() {
 		d := v.Devices.At(id)
 		if (node != "" && d.Node != node) || !visible.has(&d) {
@@ -178,6 +179,10 @@ func (o *operator) ListGpus(ctx context.Context, req *sluicev1.ListGpusRequest) 
 		if !visible.caller.Confined() && v.AdoptsByDefault(&d) && !slices.Contains(m.SitesAdoptingByDefault, string(d.Site)) {
 			m.SitesAdoptingByDefault = append(m.SitesAdoptingByDefault, string(d.Site))
 		}
+		hasPools = hasPools || d.Payees != nil
+	}
+	if hasPools && !visible.caller.Confined() {
+		m.UnassignedAccounts = v.UnassignedAccounts()
 	}
 	return m, nil
 }

@@ -153,6 +153,7 @@ var deeds = map[string][]deed{
 	"ListPolicies": {{}}, "PlanPolicy": {{request: `{"document":"{kind: Tenant, name: t}"}`}}, "GetTimeline": {{}}, "GetFleet": {{}}, "GetFleetPast": {{}}, "GetMoney": {{}}, "GetBooks": {{}}, "GetPower": {{}},
 	"GetObligations":  {{request: `{"without_cost":true}`}},
 	"ComparePolicies": {{request: `{"days":1,"variants":[{"document":"{kind: Tenant, name: t}"}]}`}}, "GetPlanAhead": {{request: `{"hours":1}`}}, "PriceRent": {{}},
+	"AllowAccounts":     {{request: `{"dry_run":true}`}},
 	"CheckPool":         {{request: `{"name":"none"}`}},
 	"GetAnswerProgress": {{request: `{"id":"x"}`}},
 

@@ -41,7 +41,7 @@ func addPoolUse(v *state.View, policies []*sluicev1.Policy) {
 // minesFor reports whether a mining device has a pool's address and account. A pool may also just price the work of a
 // machine that keeps its own pools.
 func minesFor(v *state.View, d *state.Device, name workload.PoolName) bool {
-	if d.Payees == nil || !d.KeepsPools(v.Policy) {
+	if d.Payees == nil || d.Slots == workload.BlankSlots || !d.KeepsPools(v.Policy) {
 		return true
 	}
 	login, _ := state.LoginOf(v.Policy, name)

@@ -58,7 +58,7 @@ func (m *machine) slotsFor(miner string, pools []workload.PoolName) (slots []wor
 
 func (m *machine) activeSlot() *workload.MineOrder {
 	f := m.firmware
-	if f.asleep {
+	if f.asleep || len(f.slots) == 0 {
 		return nil
 	}
 	for i := range f.slots {
@@ -132,16 +132,18 @@ func (p *proc) steer(m *machine) {
 			f.former = nil
 		case !applied && (order.KeepsPools || (order.Yields && f.steering.Yielded)):
 			m.configure(f.slots)
-		case !applied && order.KeepsWorker && !f.written && !f.asleep && !removes && sameSlots(f.slots[:1], slots[:1]):
+		case !applied && order.KeepsWorker && !f.written && !f.asleep && !removes && sameSlots(f.slots[:min(1, len(f.slots))], slots[:1]):
 			f.withBackups(order) // The process records the ordered pools, although it writes none.
 			slots = f.slots
 		case !applied:
 			next = supervise.SetAgain
 		case !order.KeepsPools && m.does().rate > 0 && !slices.ContainsFunc(slots, isActive):
-			next = f.steering.Strayed(m.n.read().Wall, f.slots[0].Wallet, order.Yields)
+			next = f.steering.Strayed(m.n.read().Wall, slotsOf(f.slots)[0], order.Yields)
 		}
 		if next == supervise.GiveUp {
 			p.end(1, reconcile.CauseSelf)
+		} else if next == supervise.SetAgain && f.locked {
+			p.endForLogin(f)
 		} else if next == supervise.SetAgain {
 			if !f.written {
 				f.original = f.slots

@@ -1,6 +1,7 @@
 package faultsim
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -30,7 +31,7 @@ func (m *machine) readSlots() workload.PoolSlots {
 		return ""
 	}
 	if f.reported == "" || (!m.silent() && (now-f.readAt >= readPoolsEvery || m.started > f.readAt)) {
-		f.reported, f.readAt = workload.JoinSlots(slotsOf(f.slots)), now
+		f.reported, f.readAt = cmp.Or(workload.JoinSlots(slotsOf(f.slots)), workload.BlankSlots), now
 	}
 	return f.reported
 }
@@ -39,7 +40,7 @@ func (m *machine) readSlots() workload.PoolSlots {
 // machine's own backup pools.
 func (f *firmware) withBackups(order *workload.MineOrder) []workload.MineOrder {
 	slots, accounts := order.ByPool(), strings.Fields(order.KeepsBackups)
-	if len(accounts) == 0 {
+	if len(accounts) == 0 || len(f.slots) == 0 {
 		return slots
 	}
 	paysOthers := func(slot workload.MineOrder) bool { return !mining.PaysOneOf(slot.Wallet, accounts) }
@@ -61,8 +62,8 @@ func (m *machine) prepareRemoval(order *workload.MineOrder) bool {
 	case !slices.ContainsFunc(f.slots, mustGo):
 		return false
 	case !order.KeepsPools:
-		f.steering.Strayed(m.n.read().Wall, order.Removes, order.Yields)
-	case f.written && !mustGo(f.original[0]):
+		f.steering.Strayed(m.n.read().Wall, slotsOf(f.slots)[slices.IndexFunc(f.slots, mustGo)], order.Yields)
+	case f.written && len(f.original) > 0 && !mustGo(f.original[0]):
 		f.former, f.written, f.ordered = f.original, false, nil
 	}
 	return true

@@ -9,42 +9,39 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
-	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// payeeHall is a mining hall with two customers. The policy has a Pool of acme, and knows no account of bolt.
+// payeeHall is a mining hall with three customers. The policy has a Pool of acme and an allowed account of cato. It knows
+// no account of bolt, until a test allows one.
 type payeeHall struct {
 	miningHall
 	// owners has the true owner of each machine, and listed the one in the contracts. The host is "".
 	owners, listed map[*machine]workload.TenantName
-	// hostAccounts has all accounts that the host has had, the present one last.
+	// macs has each machine's true MAC, which a locked machine may not show.
+	macs map[*machine]string
+	// hostAccounts has all accounts that the host's Pool has had, the present one last.
 	hostAccounts []string
-	// hijacked holds the host's machines in which a stranger has replaced its account.
-	hijacked map[*machine]bool
+	// allowed has the key accounts of each customer.
+	allowed map[workload.TenantName][]string
+	level   string
 
-	unreported map[*machine]time.Duration // It says since when a machine pays the wrong party without an incident.
-	lastWrong  map[*machine]time.Duration // It says when a machine last had an account that deserves an incident.
-	// longestSilence and falseIncidents are the figures of the judge, and wrongSpells counts its cases.
-	longestSilence              time.Duration
-	falseIncidents, wrongSpells int
+	payeeJudge
 }
 
-// reportWithin is how long a machine may pay the wrong party without an incident. An incident may outlast its cause by as much.
-const reportWithin = 2 * time.Minute
+var payeeCustomers = []workload.TenantName{"acme", "bolt", "cato"}
 
 func newPayeeHall(t *testing.T, seed uint64, asics int, level string) *payeeHall {
 	h := &payeeHall{miningHall: newMiningHall(t, seed, hallSpec{asics: stockASIC.times(asics), power: 0.04}),
-		owners: map[*machine]workload.TenantName{}, listed: map[*machine]workload.TenantName{}, hijacked: map[*machine]bool{},
-		unreported: map[*machine]time.Duration{}, lastWrong: map[*machine]time.Duration{}}
+		owners: map[*machine]workload.TenantName{}, listed: map[*machine]workload.TenantName{}, macs: map[*machine]string{},
+		allowed: map[workload.TenantName][]string{"cato": {"cato"}}, payeeJudge: newPayeeJudge()}
 	h.hostAccounts = []string{h.store.Set().Wallet("w-btc").Address}
 	for _, name := range []workload.PoolName{"acme", "backup"} {
 		h.pools[name] = &pool{coin: "BTC", fee: 0.01}
 	}
 	h.setLevel(level)
-	h.write(fmt.Sprintf(`{kind: Tenant, name: acme, machines: [{macs: ["02:ff:00:00:00:0a"]}], prices: [{energy: 0.07 USD/kWh}]}
----
-{kind: Wallet, name: acme, coin: BTC, address: acme}
+	h.writeContracts()
+	h.write(fmt.Sprintf(`{kind: Wallet, name: acme, coin: BTC, address: acme}
 ---
 {kind: Pool, name: acme, coin: BTC, endpoints: [%q], scheme: FPPS, fee: 1%%, wallet: acme, scope: {tenant: acme}}`, endpointOf("acme")))
 	for _, m := range h.asics.machines {
@@ -54,6 +51,12 @@ func newPayeeHall(t *testing.T, seed uint64, asics int, level string) *payeeHall
 }
 
 func (h *payeeHall) setLevel(level string) {
+	if level == "full" && h.level != level { // The step's preview lists the accounts that it replaces.
+		for _, m := range h.allASICs() {
+			h.consents[m] = h.consents[m] || (!h.isAnonymous(m) && h.hasPool(h.listed[m]))
+		}
+	}
+	h.level = level
 	h.write(strings.Replace(siteWith("control: "+level), "adopt: all, ", "", 1))
 }
 
@@ -64,8 +67,14 @@ func (h *payeeHall) accountOf(owner workload.TenantName) string {
 	return string(owner)
 }
 
+// blank stands for the account of a machine without pools.
+const blank = ""
+
 // poolsOf returns a first pool and a backup pool for an account. The policy lacks the second.
 func poolsOf(m *machine, account string) []workload.MineOrder {
+	if account == blank {
+		return nil
+	}
 	slots := m.slotsFor("steer", []workload.PoolName{valueIf[workload.PoolName](account == "acme", "acme", "btc"), "backup"})
 	slots[0].Wallet, slots[1].Wallet = account, account
 	return slots
@@ -73,9 +82,10 @@ func poolsOf(m *machine, account string) []workload.MineOrder {
 
 func (h *payeeHall) equip(m *machine, owner workload.TenantName, account string) {
 	m.install("steer")
-	m.firmware.slots = poolsOf(m, account)
-	m.device.Seat.MAC = fmt.Sprintf("02:00:00:00:00:%02x", len(h.owners))
+	h.macs[m] = fmt.Sprintf("02:00:00:00:00:%02x", len(h.owners))
+	m.device.Seat.MAC = h.macs[m]
 	h.owners[m] = owner
+	h.enter(m, poolsOf(m, account))
 }
 
 // deliver connects a machine that no contract lists yet. It gets a node of its own, as a node's devices are fixed here.
@@ -86,24 +96,40 @@ func (h *payeeHall) deliver(owner workload.TenantName, account string) *machine 
 	return n.machines[0]
 }
 
-// list enters a machine's true owner into the contracts.
+// list enters a machine's true owner into the contracts. The change's preview lists the accounts that it replaces.
 func (h *payeeHall) list(m *machine) {
-	h.listed[m] = h.owners[m]
+	if h.listed[m] != h.owners[m] {
+		h.listed[m] = h.owners[m]
+		h.consents[m] = h.hasPool(h.owners[m]) && !h.isAnonymous(m)
+	}
+	h.writeContracts()
+}
+
+func (h *payeeHall) writeContracts() {
 	var tenants []string
-	for _, name := range []workload.TenantName{"acme", "bolt"} {
+	for _, name := range payeeCustomers {
 		macs := []string{`"02:ff:00:00:00:0` + string(name[0]) + `"`} // A contract needs a machine.
-		for _, other := range h.allASICs() {
-			if h.listed[other] == name {
-				macs = append(macs, strconv.Quote(other.device.Seat.MAC))
+		for _, m := range h.allASICs() {
+			if h.listed[m] == name {
+				macs = append(macs, strconv.Quote(h.macs[m]))
 			}
 		}
-		tenants = append(tenants, fmt.Sprintf("{kind: Tenant, name: %s, machines: [{macs: [%s]}], prices: [{energy: 0.07 USD/kWh}]}",
-			name, strings.Join(macs, ", ")))
+		accounts := valueIf(len(h.allowed[name]) > 0, ", accounts: ["+strings.Join(h.allowed[name], ", ")+"]", "")
+		tenants = append(tenants, fmt.Sprintf("{kind: Tenant, name: %s, machines: [{macs: [%s]}], prices: [{energy: 0.07 USD/kWh}]%s}",
+			name, strings.Join(macs, ", "), accounts))
 	}
 	h.write(strings.Join(tenants, "\n---\n"))
 }
 
+func (h *payeeHall) allow(customer workload.TenantName, account string) {
+	if !slices.Contains(h.allowed[customer], account) {
+		h.allowed[customer] = append(h.allowed[customer], account)
+	}
+	h.writeContracts()
+}
+
 func (h *payeeHall) adopt(m *machine) {
+	h.consents[m] = h.consents[m] || h.level == "full"
 	h.do(state.Command{Actor: "olga", Adopt: &state.DevicesAdopted{Devices: []workload.DeviceID{m.device.ID}}})
 }
 
@@ -118,62 +144,6 @@ func accountsIn(m *machine) (accounts []string) {
 	return accounts
 }
 
-// judgeSlots reads a machine's own slots. wrong says that one pays a known party which the policy does not name as its
-// owner, or a thief. foreign says that one pays anybody but that owner.
-func (h *payeeHall) judgeSlots(m *machine) (wrong, foreign bool) {
-	owner := h.listed[m]
-	for _, account := range accountsIn(m) {
-		isHosts := slices.Contains(h.hostAccounts, account)
-		if account == string(owner) || (isHosts && owner == "") {
-			continue
-		}
-		foreign = true
-		wrong = wrong || isHosts || account == "acme" || (owner == "" && h.hijacked[m] && (account == "thief" || account == "workshop"))
-	}
-	return wrong, foreign
-}
-
-// incidentsOf returns the kinds of the incidents that name a machine and concern its accounts.
-func (h *payeeHall) incidentsOf(m *machine, all []incident.Incident) (kinds []incident.Kind) {
-	for _, i := range all {
-		aboutAccounts := i.Kind == incident.Payout || i.Kind == incident.UnknownAccount || i.Cause == workload.FaultContested
-		if aboutAccounts && slices.Contains(i.Devices, m.device.ID) {
-			kinds = append(kinds, i.Kind)
-		}
-	}
-	return kinds
-}
-
-// judge compares the incidents with the machines' slots.
-func (h *payeeHall) judge() {
-	all := h.leader.operator.Incidents(asAdmin)
-	for _, m := range h.allASICs() {
-		wrong, foreign := h.judgeSlots(m)
-		kinds := h.incidentsOf(m, all)
-		wasAdoptable := foreign && slices.Contains(kinds, incident.UnknownAccount)
-		if wrong || wasAdoptable {
-			h.lastWrong[m] = h.now
-		}
-		if len(kinds) > 0 && m.record().Code != workload.FaultContested && h.now-h.lastWrong[m] > reportWithin {
-			h.falseIncidents++
-			h.t.Errorf("%s at %s: got the incidents %v for the accounts %v of %q, want none", m.device.ID, h.now, kinds, accountsIn(m), h.listed[m])
-		}
-		since, silent := h.unreported[m]
-		switch {
-		case !wrong || !m.hashes() || len(kinds) > 0:
-			delete(h.unreported, m)
-		case !silent:
-			h.unreported[m] = h.now
-			h.wrongSpells++
-		default:
-			h.longestSilence = max(h.longestSilence, h.now-since)
-		}
-		if silent && h.now-since > reportWithin {
-			h.t.Fatalf("%s at %s: got no incident for the accounts %v of %q in %s, want one", m.device.ID, h.now, accountsIn(m), h.listed[m], h.now-since)
-		}
-	}
-}
-
 // watch plays and judges. It looks every five seconds while an event may still have effects, and seldom afterwards.
 func (h *payeeHall) watch(d time.Duration) {
 	for began := h.now; h.now < began+d && !h.t.Failed(); {
@@ -183,8 +153,19 @@ func (h *payeeHall) watch(d time.Duration) {
 	}
 }
 
-// setPools lets a person enter an account on the machine's own page.
-func setPools(m *machine, slots []workload.MineOrder) {
+// enter lets a person set a machine's slots, which some firmware takes without a restart.
+func (h *payeeHall) enter(m *machine, slots []workload.MineOrder) {
 	m.firmware.slots = slots
+	h.lastAccounts[m] = accountsIn(m)
+	if h.isWrong(m) { // Sluice may correct it before the judge's next look.
+		h.lastCause[m] = h.now
+	}
+	isPools := func(account string) bool { return slices.Contains(h.poolAccounts(h.ownerOnRecord(m)), account) }
+	h.consents[m] = h.consents[m] || (!h.isAnonymous(m) && !slices.ContainsFunc(accountsIn(m), func(a string) bool { return !isPools(a) }))
+}
+
+// setPools is enter with a restart.
+func (h *payeeHall) setPools(m *machine, slots []workload.MineOrder) {
+	h.enter(m, slots)
 	m.restart()
 }

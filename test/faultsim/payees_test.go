@@ -1,8 +1,6 @@
 package faultsim
 
 import (
-	"flag"
-	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -10,11 +8,8 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/test/expect"
-	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
-
-var payeeDays = flag.Int("payee-days", 0, "days of each seed in TestMachinesPayTheirOwners, with two events a day; 30 is the campaign")
 
 // settleTime is long enough for a pool's trial, a turn on the ramp and a start.
 const settleTime = 12 * time.Minute
@@ -75,8 +70,7 @@ func TestAStrangersCoinsAreNoIncome(t *testing.T) {
 	for _, level := range []string{"watch", "power"} {
 		h := runningPayeeHall(t, 1, level)
 		m := h.asics.machines[0]
-		h.hijacked[m] = true
-		setPools(m, poolsOf(m, "thief"))
+		h.setPools(m, poolsOf(m, "thief"))
 		h.watch(settleTime)
 		h.wantAccounts(level, m, "thief", incident.Payout)
 		expect.Equal(t, level+": its work counts as unpaid", m.record().Hashing.Unpaid, true)
@@ -86,8 +80,7 @@ func TestAStrangersCoinsAreNoIncome(t *testing.T) {
 func TestAStrangerLeavesABackupSlotToo(t *testing.T) {
 	h := runningPayeeHall(t, 1, "full")
 	m := h.asics.machines[0]
-	h.hijacked[m] = true
-	setPools(m, []workload.MineOrder{m.firmware.slots[0], poolsOf(m, "thief")[1]})
+	h.setPools(m, []workload.MineOrder{m.firmware.slots[0], poolsOf(m, "thief")[1]})
 	h.watch(settleTime)
 	expect.Equal(t, "accounts", accountsIn(m), []string{h.accountOf(""), h.accountOf("")})
 }
@@ -127,98 +120,83 @@ func TestMachinesFailOverAfterACurtailment(t *testing.T) {
 	}
 }
 
-// TestMachinesPayTheirOwners plays drawn deliveries, repairs, sales, thefts and late paperwork. The hall's judge reads
-// the machines' own slots.
-func TestMachinesPayTheirOwners(t *testing.T) {
-	events, pause := testenv.Size(8, 24), time.Duration(0)
-	if *payeeDays > 0 {
-		events, pause = 2**payeeDays, 11*time.Hour
-	}
-	for seed := range uint64(testenv.Size(2, 6)) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			h := newPayeeHall(t, seed, 3, []string{"full", "power", "full", "watch"}[seed%4])
-			h.start()
-			h.watch(5 * time.Minute)
-			for range events {
-				h.drawEvent()
-				h.watch(settleTime)
-				h.answerIncidents()
-				h.watch(settleTime + pause)
-			}
-			t.Logf("%.1f days; %d times a machine paid the wrong party, at most %s without an incident; %d false incidents",
-				h.now.Hours()/24, h.wrongSpells, h.longestSilence, h.falseIncidents)
-		})
-	}
-}
-
-func (h *payeeHall) drawEvent() {
-	parties, all := []workload.TenantName{"", "acme", "bolt"}, h.allASICs()
-	m, party := all[h.draws.IntN(len(all))], parties[h.draws.IntN(len(parties))]
-	paperwork := time.Duration(h.draws.IntN(4)) * 100 * time.Second
-	switch event := h.draws.IntN(8); {
-	case event == 0 && len(all) < 12: // A delivery, or a repair with a new control board.
-		m = h.deliver(party, valueIf(party == "", "seller", string(party)))
-		h.watch(paperwork)
-		if party != "" && !slices.Equal(accountsIn(m), []string{string(party), string(party)}) {
-			h.t.Errorf("%s: got the accounts %v before its contract, want its owner's", m.device.ID, accountsIn(m))
-		}
-		if h.draws.IntN(3) == 0 {
-			h.adopt(m)
-			h.watch(paperwork)
-		}
-		h.list(m)
-	case event <= 3: // A sale. The buyer may enter its account before the contract changes.
-		h.owners[m], h.hijacked[m] = party, false
-		if party != "" && h.draws.IntN(2) == 0 {
-			setPools(m, poolsOf(m, string(party)))
-			h.lastWrong[m] = h.now + paperwork // Until then, the machine has left its listed owner's account.
-			h.playFor(paperwork)
-		}
-		h.list(m)
-	case event == 4: // A repair.
-		m.unplugged = true
-		h.watch(repairTime)
-		m.unplugged, h.hijacked[m] = false, h.paysHostFirst(m)
-		setPools(m, poolsOf(m, "workshop"))
-	case event == 5 && h.paysHostFirst(m):
-		slots := slices.Clone(m.firmware.slots)
-		slots[h.draws.IntN(len(slots))].Wallet, h.hijacked[m] = "thief", true
-		m.firmware.slots = slots // Some firmware takes that without a restart.
-	case event == 6:
-		h.hostAccounts = append(h.hostAccounts, fmt.Sprint("host-", len(h.hostAccounts)))
-		h.write("{kind: Wallet, name: w-btc, coin: BTC, address: " + h.accountOf("") + "}")
-	default:
-		h.setLevel([]string{"watch", "power", "full", "full"}[h.draws.IntN(4)])
-	}
-}
-
-func (h *payeeHall) paysHostFirst(m *machine) bool {
-	return h.listed[m] == "" && !slices.ContainsFunc(accountsIn(m), func(account string) bool { return !slices.Contains(h.hostAccounts, account) })
-}
-
-// answerIncidents lets an operator do what each incident about accounts advises.
-func (h *payeeHall) answerIncidents() {
+func TestABlankMachineAmongCustomersGetsNoPools(t *testing.T) {
+	h := runningPayeeHall(t, 1, "full")
+	theirs, ours := h.deliver("acme", blank), h.deliver("", blank)
+	h.watch(settleTime)
 	all := h.leader.operator.Incidents(asAdmin)
-	for _, m := range h.allASICs() {
-		d := m.record()
-		switch _, foreign := h.judgeSlots(m); {
-		case d.AwaitsAdoption():
-			h.adopt(m)
-		case len(h.incidentsOf(m, all)) > 0, foreign: // A customer also complains about an account that nobody knows.
-			m.firmware.steering.Yielded = false
-			setPools(m, poolsOf(m, h.accountOf(h.owners[m])))
+	expect.Equal(t, "its accounts and incidents", []any{accountsIn(theirs), h.incidentsOf(theirs, all)},
+		[]any{[]string(nil), []incident.Kind{incident.UnknownAccount}})
+	h.setPools(theirs, poolsOf(theirs, "acme"))
+	h.adopt(ours)
+	h.watch(settleTime)
+	h.wantAccounts("after the technician", theirs, "acme", incident.UnknownAccount)
+	h.wantAccounts("after the adoption", ours, h.accountOf(""))
+}
+
+func TestACustomersMachineThatPaysAStrangerIsAnIncidentAtEachLevel(t *testing.T) {
+	for _, level := range []string{"watch", "power", "full"} {
+		h := runningPayeeHall(t, 1, level)
+		m := h.deliver("cato", "cato")
+		h.list(m)
+		h.watch(5 * time.Minute)
+		h.setPools(m, poolsOf(m, "other"))
+		h.watch(settleTime)
+		h.wantAccounts(level, m, "other", incident.Payout)
+		h.allow("cato", "other")
+		h.watch(settleTime)
+		h.wantAccounts(level+", once it is allowed", m, "other")
+		expect.Equal(t, level+": writes", h.writes, 0)
+	}
+}
+
+// openedIncidents plays, and returns the kind of each incident that opens.
+func (h *payeeHall) openedIncidents(d time.Duration) (kinds []incident.Kind) {
+	var open []string
+	for began := h.now; h.now < began+d; {
+		h.playFor(5 * time.Second)
+		before := open
+		open = nil
+		for _, i := range h.leader.operator.Incidents(asAdmin) {
+			open = append(open, i.Key)
+			if !slices.Contains(before, i.Key) {
+				kinds = append(kinds, i.Kind)
+			}
 		}
 	}
+	return kinds
+}
+
+func TestATheftIsOneIncident(t *testing.T) {
+	for _, level := range []string{"watch", "power", "full"} {
+		for delay := time.Duration(0); delay < readPoolsEvery; delay += 20 * time.Second {
+			h := runningPayeeHall(t, 1, level)
+			m := h.asics.machines[0]
+			h.playFor(10*time.Minute + delay)
+			h.enter(m, poolsOf(m, "thief"))
+			expect.Equal(t, level+": incidents", h.openedIncidents(20*time.Minute), []incident.Kind{incident.Payout})
+			expect.Equal(t, level+": incidents at the end", h.incidentKinds(), valueIf(level == "full", nil, []incident.Kind{incident.Payout}))
+		}
+	}
+}
+
+func TestAThiefWhoKeepsAMachineIsReportedAsOne(t *testing.T) {
+	h := runningPayeeHall(t, 1, "full")
+	m := h.asics.machines[0]
+	for range 2 {
+		h.setPools(m, poolsOf(m, "thief"))
+		h.watch(settleTime)
+	}
+	h.wantAccounts("after the second change", m, "thief", incident.Payout)
 }
 
 func TestAccountsAreWatchedDuringAFreeze(t *testing.T) {
 	h := runningPayeeHall(t, 2, "full")
 	sold, stolen := h.asics.machines[0], h.asics.machines[1]
 	h.order("freeze", freezeOrder())
-	h.owners[sold], h.hijacked[stolen] = "acme", true
+	h.owners[sold] = "acme"
 	h.list(sold)
-	setPools(stolen, poolsOf(stolen, "thief"))
+	h.setPools(stolen, poolsOf(stolen, "thief"))
 	delivered := h.deliver("bolt", "bolt")
 	h.watch(settleTime)
 	h.wantAccounts("the sold machine keeps its order", sold, h.accountOf(""), incident.Payout)

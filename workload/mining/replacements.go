@@ -16,6 +16,7 @@ type ReplacementKind int
 const (
 	ReplacesAccount ReplacementKind = iota // The machine gets another account in its first slot.
 	RestoresAccount                        // It gets back the pools that it arrived with.
+	FillsBlank                             // It shows no pool, and gets its first.
 	DropsUnlisted                          // A backup pool goes, because its account is not the owner's.
 	DropsUnsigned                          // A backup pool goes, because the cluster has a payout key.
 	DropsSurplus                           // A backup pool goes, because the policy's pools take its slot.
@@ -27,6 +28,8 @@ type Replacement struct {
 	Account string
 	Pool    string // Pool is the address of a dropped backup pool.
 	With    string // With is the account that takes the place of a replaced one.
+	// Owner is the customer who owns the machine, or who owned it until this change. Replacements.Add sets it.
+	Owner workload.TenantName
 }
 
 // Takeover describes the pools that Sluice would write into a machine.
@@ -44,8 +47,11 @@ const usualSlots = 3
 
 // Replaces lists what a machine with the found slots would lose.
 func (t Takeover) Replaces(found []workload.PoolSlot) (lost []Replacement) {
-	if len(found) == 0 || len(t.Logins) == 0 {
+	if len(t.Logins) == 0 {
 		return nil
+	}
+	if len(found) == 0 {
+		return []Replacement{{Kind: FillsBlank, With: t.Logins[0].Wallet}}
 	}
 	if !PaysOneOf(found[0].User, t.Accounts) {
 		lost = append(lost, Replacement{Kind: ReplacesAccount, Account: workload.AccountOf(found[0].User), With: t.Logins[0].Wallet})
@@ -86,8 +92,9 @@ func (t Takeover) Replaces(found []workload.PoolSlot) (lost []Replacement) {
 type Replacements map[Replacement]int
 
 // Add counts the losses of one machine.
-func (r Replacements) Add(lost ...Replacement) {
+func (r Replacements) Add(owner workload.TenantName, lost ...Replacement) {
 	for _, one := range lost {
+		one.Owner = owner
 		r[one]++
 	}
 }
@@ -95,11 +102,13 @@ func (r Replacements) Add(lost ...Replacement) {
 // maxReplacementLines keeps the list readable for a hall in which every machine has its own account.
 const maxReplacementLines = 20
 
-// Lines returns a sentence for each Replacement: accounts before backup pools, and the most machines first.
+// Lines returns a sentence for each Replacement: customers' machines first, accounts before backup pools, and then by
+// the number of machines.
 func (r Replacements) Lines() (lines []string) {
 	sorted := slices.SortedFunc(maps.Keys(r), func(a, b Replacement) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), r[b]-r[a], cmp.Compare(a.Account, b.Account), cmp.Compare(a.Pool, b.Pool),
-			cmp.Compare(a.With, b.With))
+		hostedFirst := cmp.Compare(min(len(b.Owner), 1), min(len(a.Owner), 1))
+		return cmp.Or(hostedFirst, cmp.Compare(a.Kind, b.Kind), r[b]-r[a], cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Account, b.Account),
+			cmp.Compare(a.Pool, b.Pool), cmp.Compare(a.With, b.With))
 	})
 	for _, one := range sorted[:min(len(sorted), maxReplacementLines)] {
 		lines = append(lines, one.describe(display.Count(r[one], "machine")))
@@ -111,14 +120,19 @@ func (r Replacements) Lines() (lines []string) {
 }
 
 func (r Replacement) describe(machines string) string {
+	if r.Owner != "" {
+		machines += " of the customer " + string(r.Owner)
+	}
 	drops := fmt.Sprintf("Sluice will drop the backup pool %s with the account %q from %s", r.Pool, r.Account, machines)
 	switch r.Kind {
 	case ReplacesAccount:
 		return fmt.Sprintf("Sluice will replace the account %q with %q on %s", r.Account, r.With, machines)
 	case RestoresAccount:
 		return fmt.Sprintf("Sluice will remove the account %q from %s, by restoring the pools that it found there", r.Account, machines)
+	case FillsBlank:
+		return fmt.Sprintf("Sluice will write the account %q into %s without pools", r.With, machines)
 	case DropsUnlisted:
-		return drops + "; to keep it, add a Wallet or a Pool with that account"
+		return drops + "; to keep it, first allow that account with sluice device allow-accounts"
 	case DropsUnsigned:
 		return drops + ", as the payout key has not signed it"
 	}

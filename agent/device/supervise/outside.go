@@ -23,7 +23,11 @@ func (w *watch) outsideConditions() (list []workload.DeviceCondition) {
 	add(seen.Asleep && watched, workload.FaultAsleep, "it sleeps, and Sluice only watches it")
 	add(seen.Asleep && !watched, workload.FaultAsleep, "it sleeps without an order from Sluice, which leaves it so")
 	add(seen.Contested && w.order.Control.SetsPools(), workload.FaultContested, "somebody else keeps changing its pools, and Sluice no longer sets them")
-	add(seen.Undone != "", workload.FaultUndone, seen.Undone)
+	if seen.Undone != "" {
+		undone := workload.NewCondition(workload.FaultUndone, seen.Undone)
+		undone.PoolUser = seen.UndoneUser
+		list = append(list, undone)
+	}
 	if !watched {
 		list = append(list, seen.Refused...)
 	}

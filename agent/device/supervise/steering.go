@@ -14,6 +14,7 @@ type Steering struct {
 	Resets    int              `json:"resets,omitempty"`
 	LastReset workload.Instant `json:"last_reset,omitempty"` // real clock of the node
 	Stray     string           `json:"stray,omitempty"`      // The machine then worked for this user and pool.
+	StrayUser string           `json:"stray_user,omitempty"` // StrayUser is that user alone.
 	// Yielded says that the pools are left to somebody else, until a person releases the machine.
 	Yielded bool `json:"yielded,omitempty"`
 }
@@ -34,7 +35,7 @@ const maxResets, resetWindow = 3, time.Hour
 const UndoneFor = 10 * time.Minute
 
 // Strayed takes a reading in which the machine hashes for a user or pool that was not ordered.
-func (s *Steering) Strayed(now workload.Instant, stray string, yields bool) Steer {
+func (s *Steering) Strayed(now workload.Instant, stray workload.PoolSlot, yields bool) Steer {
 	if now.Sub(s.LastReset) > resetWindow {
 		s.Resets = 0
 	}
@@ -42,7 +43,10 @@ func (s *Steering) Strayed(now workload.Instant, stray string, yields bool) Stee
 	if s.Yielded {
 		return Leave
 	}
-	s.Resets, s.LastReset, s.Stray = s.Resets+1, now, stray
+	s.Resets++
+	s.LastReset = now
+	s.Stray = stray.User + " at " + stray.Pool
+	s.StrayUser = stray.User
 	if s.Resets > maxResets {
 		return GiveUp
 	}
@@ -54,6 +58,7 @@ func (s Steering) Outside(now workload.Instant) workload.Outside {
 	seen := workload.Outside{Contested: s.Yielded}
 	if s.Resets > 0 && now.Sub(s.LastReset) < UndoneFor {
 		seen.Undone = fmt.Sprintf("somebody set it to work for %s, and Sluice has undone that (change %d)", s.Stray, s.Resets)
+		seen.UndoneUser = s.StrayUser
 	}
 	return seen
 }

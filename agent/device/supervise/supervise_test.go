@@ -309,7 +309,7 @@ func TestSteeringGivesUpOnlyInATugOfWar(t *testing.T) {
 		var s Steering
 		var got []Steer
 		for _, minute := range []workload.Instant{1, 70, 71, 72, 73, 200} {
-			got = append(got, s.Strayed(minute*60_000, "a stranger", yields))
+			got = append(got, s.Strayed(minute*60_000, workload.PoolSlot{User: "stranger"}, yields))
 		}
 		expect.Equal(t, "steps", got, want)
 	}

@@ -137,21 +137,18 @@ func (p Payee) ObserveSample(run reconcile.Run, s workload.Sample, ordered strin
 	if workload.SameUser(ordered, s.User) {
 		s.User = ordered
 	}
-	if account, _, _ := strings.Cut(s.User, "."); p.run == run.ID && p.confirmed && account == run.Mine.Wallet {
+	pays := func(order workload.MineOrder) bool { return workload.HasAccount(s.User, order.Wallet) }
+	if p.run == run.ID && p.confirmed && pays(*run.Mine) {
 		s.User = ordered
 	}
-	pays := func(order workload.MineOrder) bool { return strings.HasPrefix(s.User+".", order.Wallet+".") }
 	if run.Mine.KeepsWorker && slices.ContainsFunc(run.Mine.ByPool(), pays) {
-		s.User = ordered
-	}
-	if p.confirmed && mining.PaysOneOf(s.User, strings.Fields(run.Mine.KeepsBackups)) { // It may be on a backup pool of its own.
 		s.User = ordered
 	}
 	return p.observeUser(run.ID, s.User, ordered, now)
 }
 
-// CheckPayees reports devices that were switched to another pool user. Their controller switches them
-// back.
+// CheckPayees reports devices that were switched to another pool user, against signed payouts. Their controller switches
+// them back. The leader checks all other machines against their owner's allowed accounts.
 func (g *Guard) CheckPayees(fresh []workload.Sample) {
 	now, named := g.Boottime(), map[workload.DeviceID]workload.Sample{}
 	for _, s := range fresh {
@@ -167,7 +164,7 @@ func (g *Guard) CheckPayees(fresh []workload.Sample) {
 		if run.Phase != reconcile.RunRunning || !part.Steers(run) || stored == nil || stored.Port == 0 {
 			continue
 		}
-		if run.Mine.KeepsPools {
+		if run.Mine.KeepsPools || run.Mine.Yields {
 			continue
 		}
 		s, tells := named[run.Devices[0]]

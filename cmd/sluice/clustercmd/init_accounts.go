@@ -54,11 +54,11 @@ func (r *rigAnswers) findReplacements() (replaced mining.Replacements, macs []st
 	replaced = mining.Replacements{}
 	for _, p := range r.asics {
 		takeover := takeoverFor(r.doc.Pools, p.Report.Algorithm)
-		if p.Access.Status.Fails() || len(takeover.Logins) == 0 {
+		slots := p.Report.Slots().List()
+		if p.Access.Status.Fails() || len(takeover.Logins) == 0 || len(slots) == 0 {
 			continue
 		}
-		slots := p.Report.Slots().List()
-		replaced.Add(takeover.Replaces(slots)...)
+		replaced.Add("", takeover.Replaces(slots)...)
 		isUnknown := func(slot workload.PoolSlot) bool { return !mining.PaysOneOf(slot.User, takeover.Accounts) }
 		if p.Report.MAC != "" && slices.ContainsFunc(slots, isUnknown) {
 			macs = append(macs, p.Report.MAC)

@@ -44,6 +44,7 @@ func describeTrial(use *sluicev1.PoolUse) string {
 type machinePool struct {
 	pool, account, owner string
 	party                workload.Party
+	unchecked            bool
 }
 
 // machinePoolRow counts the ASICs that have an entry first, and as a backup pool.
@@ -56,7 +57,7 @@ func countMachinePools(devices []*sluicev1.Gpu) []*machinePoolRow {
 	rows := map[machinePool]*machinePoolRow{}
 	for _, g := range devices {
 		for i, p := range g.GetPools() {
-			key := machinePool{p.GetPool(), p.GetAccount(), g.GetOwner(), workload.Party(p.GetParty())}
+			key := machinePool{p.GetPool(), p.GetAccount(), g.GetOwner(), workload.Party(p.GetParty()), g.GetAccountsUnchecked()}
 			if rows[key] == nil {
 				rows[key] = &machinePoolRow{machinePool: key}
 			}
@@ -79,7 +80,15 @@ var partyNotes = map[workload.Party]string{
 	workload.PartyUnlisted: "not in the policy",
 	workload.PartyHost:     "WRONG: the host's account",
 	workload.PartyCustomer: "WRONG: another owner's account",
-	workload.PartyStranger: "WRONG: it has replaced your account",
+	workload.PartyStranger: "WRONG: not an allowed account",
+	workload.PartyShare:    "your agreed share",
+}
+
+func (p machinePool) note() string {
+	if p.unchecked && p.party == workload.PartyUnlisted {
+		return "unchecked: the owner has no allowed accounts"
+	}
+	return partyNotes[p.party]
 }
 
 // machinePools returns the entries in the ASICs' settings for the default table of `pool list`. It returns none for other
@@ -97,7 +106,7 @@ func showMachinePools(a *command.App, pools []*machinePoolRow) {
 		{Text: "AS BACKUP", Right: true}, {Text: "NOTE"}}}
 	for _, r := range pools {
 		rows = append(rows, []output.Cell{{Text: cli.Clean(r.pool)}, {Text: cli.Clean(r.account)}, {Text: cli.Clean(cmp.Or(r.owner, "you"))},
-			{Text: fmt.Sprint(r.first), Right: true}, {Text: fmt.Sprint(r.backup), Right: true}, {Text: display.OrUnknown(partyNotes[r.party])}})
+			{Text: fmt.Sprint(r.first), Right: true}, {Text: fmt.Sprint(r.backup), Right: true}, {Text: display.OrUnknown(r.note())}})
 	}
 	fmt.Fprintln(a.Out, "Set in the ASICs:")
 	a.Table(rows)

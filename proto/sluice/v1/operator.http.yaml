@@ -63,6 +63,7 @@ http:
     - {selector: sluice.v1.Operator.ExportBooks, post: /api/v1/books/export, body: "*"}
     - {selector: sluice.v1.Operator.GetPower, get: /api/v1/power}
     - {selector: sluice.v1.Operator.VerifyLedger, get: /api/v1/ledger/verify}
+    - {selector: sluice.v1.Operator.AllowAccounts, post: /api/v1/accounts/allow, body: "*"}
     - {selector: sluice.v1.Operator.CheckPool, post: /api/v1/pools/check, body: "*"}
     - {selector: sluice.v1.Operator.ListCoins, get: "/api/v1/coins"}
     - {selector: sluice.v1.Operator.CheckFeed, get: "/api/v1/feeds/{name}"}

@@ -90,6 +90,7 @@ func TestWhoMayCallWhat(t *testing.T) {
 		"Cluster/AdoptDevices": "admin operator", "Cluster/ForgetDevices": "admin operator", "Cluster/DrainNodes": "admin operator", "Cluster/ResumeNodes": "admin operator",
 		"Cluster/ReleaseDevice": "admin operator", "Operator/TendDevices": "admin operator", "Operator/GpuLogs": "admin operator",
 		"Operator/DeleteJobFiles": submit,
+		"Operator/AllowAccounts":  "admin operator",
 		"Operator/CheckPool":      "admin operator",
 		"Operator/ChangeJobs":     submit,
 		"Operator/SubmitJob":      submit, "Operator/CancelJob": submit, "Operator/HoldJob": submit, "Operator/ReleaseJob": submit, "Operator/RequeueJob": submit, "Operator/UpdateJob": submit, "Operator/SignalJob": submit, "Operator/ExecJob": submit, "Operator/WriteJobFiles": submit, "Operator/ApplyPolicy": apply, "Operator/ListProposals": apply, "Operator/JudgeProposal": apply,

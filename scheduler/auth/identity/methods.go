@@ -166,6 +166,8 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Operator/ListStatements": readers,
 	"/sluice.v1.Operator/GiveCredit":     {Finance, Admin},
 
+	"/sluice.v1.Operator/AllowAccounts": {Operator, Admin},
+
 	"/sluice.v1.Operator/VerifyLedger": readers,
 	"/sluice.v1.Operator/CheckPool":    {Operator, Admin},
 	"/sluice.v1.Operator/CheckFeed":    readers,

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/scaling"
-	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -101,7 +100,7 @@ func describeReplica(v *state.View, svc state.Service, j state.Job, reports Serv
 		// A guest's work cannot move, so a successor would only idle beside a busy loan.
 		r.Leaving = mustLeave && !r.Busy
 		r.Outdated = r.Outdated && !r.Busy
-		r.Frozen = deviceFrozen(v, v.Devices.At(a.Devices[0]), now)
+		r.Frozen = v.Devices.Ref(a.Devices[0]).Frozen(v.Policy, now.Market)
 	}
 	return r
 }
@@ -137,15 +136,6 @@ func lacksRoom(why workload.Reason) bool {
 		workload.CodeQuota, workload.CodeCap, workload.CodePeak, workload.CodeTarget, workload.CodeBudget,
 		workload.CodeFloor, workload.CodeOffer, workload.CodeEnergyQuota:
 		return true
-	}
-	return false
-}
-
-func deviceFrozen(v *state.View, d state.Device, now Now) bool {
-	for doc := range v.Policy.OfKind(config.KindOverride) {
-		if o := doc.Override; o.Freeze && o.ActiveAt(now.Market) && d.Under(o) {
-			return true
-		}
 	}
 	return false
 }

@@ -36,5 +36,5 @@ func lostAccount(d *state.Device) bool {
 	isGone := func(account string) bool {
 		return !slices.ContainsFunc(d.Payees.Slots, func(p state.Payee) bool { return strings.EqualFold(p.Account, account) })
 	}
-	return d.Payees != nil && slices.ContainsFunc(d.Payees.Seen, isGone)
+	return d.Payees != nil && slices.ContainsFunc(slices.Concat(d.Payees.Found, d.Payees.Own), isGone)
 }

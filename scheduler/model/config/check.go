@@ -41,6 +41,7 @@ func (d *Document) check(bad report) {
 		}
 		d.Cluster.Payout.check(bad)
 		d.Cluster.checkKeepJobs(bad)
+		checkAccounts(d.Cluster.Accounts, bad)
 	case d.Site != nil:
 		d.Site.check(bad)
 	case d.Tariff != nil:
@@ -51,6 +52,7 @@ func (d *Document) check(bad report) {
 		d.Target.check(bad)
 	case d.Tenant != nil:
 		d.Tenant.checkSchedule(bad)
+		checkAccounts(d.Tenant.Accounts, bad)
 	case d.Override != nil:
 		d.Override.check(bad)
 	case d.Prices != nil:

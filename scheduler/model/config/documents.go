@@ -39,6 +39,8 @@ type Cluster struct {
 
 	KeepJobs        int           `json:"keep_jobs,omitempty" since:"12" doc:"keepJobs,int,10000,about how many ended jobs the servers remember, from 100 to 100000; the ledger and the history keep every job"`
 	KeepCheckpoints time.Duration `json:"keep_checkpoints,omitempty" since:"12" doc:"keepCheckpoints,span,7d in a new cluster and for ever in an upgraded one,how long a checkpoint stays once its job has resumed from a later one; a job's checkpoint.keep takes precedence"`
+
+	Accounts []string `json:"accounts,omitempty" since:"17" doc:"accounts,word,only those of your Pools,the pool accounts that your own ASICs may pay, without a worker name; Sluice reports any other, and never writes these into a machine"`
 }
 
 // Payout is the key of those who own the wallets. No server has its private half.

@@ -24,6 +24,9 @@ type Tenant struct {
 	FairShare      int                   `json:"fair_share,omitempty" since:"12" doc:"fairShare,int,1,the tenant's fair-share weight: among equal jobs, the tenant with the lowest past usage per weight goes first"`
 	Limits         *TenantLimits         `json:"limits,omitempty" since:"12" doc:"limits,,see each key,the limits on the tenant's bids, priorities and use of shared resources; most defaults need tenantLimits: enforced and two Tenants besides default"`
 
+	Accounts       []string `json:"accounts,omitempty" since:"17" doc:"accounts,word,only those of its Pools,the pool accounts that the tenant's ASICs may pay, without a worker name; Sluice reports any other, and never writes these into a machine; a customer without accounts and Pools is unchecked"`
+	SharesWithHost bool     `json:"shares_with_host,omitempty" since:"17" doc:"sharesWithHost,bool,=false,the contract gives you a share of the hashrate, so the tenant's ASICs may have your accounts in any slot but the first; Sluice cannot write such a split, and leaves their pools alone"`
+
 	Schedule []TenantStep `json:"schedule,omitempty" since:"17" doc:"schedule,,none,the dated changes of guarantee, borrow and machines, in order of date; a step changes only the keys that it names"`
 
 	datedQuota bool // On sets it; see Quota.

@@ -64,3 +64,13 @@ func (o Owners) Of(site workload.SiteName, node workload.NodeID, seat workload.S
 	}
 	return ""
 }
+
+// ListsMACs reports whether any tenant's machines are named by their MAC addresses.
+func (s *Set) ListsMACs() bool {
+	for d := range s.OfKind(KindTenant) {
+		if slices.ContainsFunc(d.Tenant.Machines, func(m Machines) bool { return len(m.MACs) > 0 }) {
+			return true
+		}
+	}
+	return false
+}

@@ -7,33 +7,64 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// An account that the policy does not list may be a customer's whose contract is late. Sluice therefore replaces it only
-// in an adopted machine, and controls any other for power alone.
+// A new machine may be a customer's whose contract is late. Sluice therefore writes pools only into an adopted machine,
+// and controls any other for power alone.
+
+// slotEvidence is what a machine's slots say about its adoption.
+type slotEvidence struct {
+	// consents says that the machine needs no person's word.
+	consents bool
+	// unknown says that it has an account of no Pool, or is hidden.
+	unknown bool
+	// hidden says that no preview can show whose it is, so that no change of the policy adopts it.
+	hidden bool
+}
+
+func (p *Payees) has(party workload.Party) bool {
+	return slices.ContainsFunc(p.Slots, func(slot Payee) bool { return slot.Party == party })
+}
+
+// readSlots weighs a machine's slots. Only the accounts of Pools consent, because Sluice would write those itself.
+func (r payeeRule) readSlots(d *Device, last, p *Payees) (e slotEvidence) {
+	if last.Adopted && last.Owner == p.Owner {
+		return e
+	}
+	anonymous := len(p.Slots) == 0 || (d.Seat.MAC == "" && r.set.ListsMACs())
+	e.hidden = d.Slots == workload.UnreadSlots || (anonymous && p.Owner == "" && r.sites.has(d.Site))
+	e.unknown = e.hidden || slices.ContainsFunc(p.Slots, func(slot Payee) bool {
+		return slot.Source != "" || slot.Party == workload.PartyUnlisted || slot.Party == workload.PartyStranger
+	})
+	sameAccount := func(a, b Payee) bool { return a.Account == b.Account }
+	// Sluice may have written these accounts for a former owner.
+	inherited := p.Transferred && p.Owner == "" && slices.EqualFunc(p.Slots, last.Slots, sameAccount)
+	e.consents = !e.unknown && !inherited && !p.has(workload.PartyCustomer)
+	return e
+}
+
+// wantsPools reports whether the policy would have Sluice write a machine's pools, if it were adopted.
+func (r payeeRule) wantsPools(d *Device) bool {
+	return d.policyControl(r.set) == workload.ControlFull && d.PricingPool(r.set, "") != ""
+}
 
 // decideAdoption fills in the fields of p that say whether Sluice may write the machine's pools.
-func (r payeeRule) decideAdoption(d *Device, last, p *Payees) {
+func (r payeeRule) decideAdoption(d *Device, last, p *Payees, e slotEvidence) {
 	sameOwner := last.Owner == p.Owner
 	if p.Adopted = last.Adopted && sameOwner; p.Adopted {
 		return
 	}
-	has := func(party workload.Party) bool {
-		return slices.ContainsFunc(p.Slots, func(slot Payee) bool { return slot.Party == party })
-	}
-	unread := d.Slots == workload.UnreadSlots
-	unknown := unread || has(workload.PartyUnlisted) || has(workload.PartyStranger)
-	wanted := d.policyControl(r.set) == workload.ControlFull && d.PricingPool(r.set, "") != ""
+	wanted := r.wantsPools(d)
 	switch {
-	case !unknown && !has(workload.PartyCustomer):
+	case e.consents:
 		p.Adopted = true
 	case !r.asks(d):
 		p.Adopted = wanted
 	case !p.Transferred && r.adoptedInAdvance(d):
 		p.Adopted = true
-	case !r.edited || unread:
+	case !r.edited || e.hidden:
 	case sameOwner:
 		p.Adopted = wanted && !last.Wanted
 	default: // A MAC that is missing from a contract may be a typo, so the host takes only a plain sale.
-		p.Adopted = wanted && (p.Owner != "" || (!unknown && !r.strayMACs()[last.Owner]))
+		p.Adopted = wanted && (p.Owner != "" || (!e.unknown && !r.strayMACs()[last.Owner]))
 	}
 	p.Wanted = wanted && !p.Adopted
 	p.Protected = !p.Adopted && r.asks(d)
@@ -109,6 +140,10 @@ func (s *State) applyAdopted(c DevicesAdopted) Result {
 
 func (p *Payees) adopted() *Payees {
 	next := *p
-	next.Adopted, next.Protected, next.Wanted = true, false, false
+	next.Adopted = true
+	next.Protected = false
+	next.Wanted = false
+	next.Unclaimed = false
+	next.Anonymous = false
 	return &next
 }

@@ -160,3 +160,13 @@ func (s *State) ownWork(d *Device, h Hashing) (workload.Use, Work) {
 	}
 	return workload.Use{Kind: workload.Mining, Option: workload.OptionID(work.Coin)}, work
 }
+
+// Frozen reports whether a freeze covers the device at an instant of the market clock.
+func (d *Device) Frozen(set *config.Set, at workload.Instant) bool {
+	for doc := range set.OfKind(config.KindOverride) {
+		if o := doc.Override; o.Freeze && o.ActiveAt(at) && d.Under(o) {
+			return true
+		}
+	}
+	return false
+}

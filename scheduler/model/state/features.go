@@ -168,6 +168,8 @@ const (
 	FeatureConditions Feature = Version17 // A device has a list of conditions.
 	FeatureBidRule    Feature = Version17 // In a new cluster, a job that needs a bid starts only with one.
 
+	FeatureAccountLists Feature = Version17 // Each slot of an ASIC is checked against its owner's allowed accounts.
+
 	FeatureGuaranteePlaces Feature = Version17 // The pay for a guarantee goes to the halls whose GPUs provide it.
 	FeatureAlertHeadlines  Feature = Version17 // The outbox keeps each alert's headline, and the page that it links to.
 	FeatureReleasedWaits   Feature = Version17 // A release also ends a dwell, and the wait after a refused order to sleep.

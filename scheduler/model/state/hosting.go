@@ -14,7 +14,7 @@ type Hosting struct {
 	Energy revenue.Sale        `json:"energy"`
 	// StopAbove is the site's price above which the machine rests, in micro-units a kWh. With 0, no price stops it.
 	StopAbove int64 `json:"stop_above,omitempty"`
-	// KeepsPools says that the policy has no pool of the owner, and no payout key.
+	// KeepsPools says that the policy has no payout key, and that the owner has no Pool or shares its hashrate.
 	KeepsPools bool `json:"keeps_pools,omitempty"`
 }
 
@@ -119,7 +119,8 @@ func newHosts(rules config.Rules) *hosts {
 	}
 	for d := range rules.OfKind(config.KindPool) {
 		if scope := d.Pool.Scope; scope != nil && h.contracts[scope.Tenant] != nil {
-			h.contracts[scope.Tenant].KeepsPools = false
+			contract := h.contracts[scope.Tenant]
+			contract.KeepsPools = contract.KeepsPools && rules.SharesWithHost(scope.Tenant)
 		}
 	}
 	return h

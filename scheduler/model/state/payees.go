@@ -13,7 +13,19 @@ import (
 type Payee struct {
 	Account string         `json:"account"`
 	Party   workload.Party `json:"party"`
+	// Source is empty for the account of a Pool, and for an unknown one.
+	Source AccountSource `json:"source,omitempty"`
+	// Excused marks an unlisted account that has been in its slot since before FeatureAccountLists. It raises no incident.
+	Excused bool `json:"excused,omitempty"`
 }
+
+// AccountSource says how the policy knows an account that Sluice does not write.
+type AccountSource string
+
+const (
+	SourceList   AccountSource = "list"   // A list of allowed accounts has it.
+	SourceWallet AccountSource = "wallet" // It is unassigned: a Wallet or a Miner has it, and nothing says whose it is.
+)
 
 // Payees compares whom an ASIC pays with whom it should pay. Incidents, books, orders and lists all read this one
 // result. A value is replaced, never edited.
@@ -24,22 +36,30 @@ type Payees struct {
 	Transferred bool `json:"transferred,omitempty"`
 	// Slots has an entry for each of the device's slots.
 	Slots []Payee `json:"slots,omitempty"`
-	// Seen lists the accounts that the machine has had, except those that took the place of its owner's.
-	Seen []string `json:"seen,omitempty"`
-	// Own lists those among Seen that the policy lists for the owner now.
+	// Found lists the accounts that the machine had on arrival, at a change of its owner, or while it was unchecked.
+	Found []string `json:"seen,omitempty"`
+	// Own lists the allowed accounts that the machine has had. Their backup pools stay when Sluice writes its pools.
 	Own []string `json:"own,omitempty"`
 	// WrongSince is when a slot began to pay somebody else, by the market clock. It is 0 while none does.
 	WrongSince workload.Instant `json:"wrong_since,omitempty"`
 	// Adopted says that Sluice may replace any account in the machine, where the level of control allows that.
 	Adopted bool `json:"adopted,omitempty"`
-	// Protected says that the machine is not adopted, and has an account that only a person may give up.
+	// Protected says that the machine is not adopted, and that only a person may give up its pools.
 	Protected bool `json:"protected,omitempty"`
 	// Wanted says that the policy would have Sluice write the pools of a machine that is not adopted.
 	Wanted bool `json:"wanted,omitempty"`
+	// Checked says that the owner has a list of allowed accounts. The host always has one, even an empty one.
+	Checked bool `json:"checked,omitempty"`
+	// Unclaimed says that the machine may be a customer's: it stands among theirs, in no contract and not adopted.
+	Unclaimed bool `json:"unclaimed,omitempty"`
+	// Anonymous says that it is not adopted, and shows too little to tell whose it is: no pools, or no MAC.
+	Anonymous bool `json:"anonymous,omitempty"`
+	// Undone is somebody else's account that the node has lately taken out of the machine. Signed payouts have their own report.
+	Undone *Payee `json:"undone,omitempty"`
 }
 
-// maxSeenAccounts bounds Payees.Seen. The oldest entries go first.
-const maxSeenAccounts = 24
+// maxRecordedAccounts bounds Payees.Found and Payees.Own. The oldest entries go first.
+const maxRecordedAccounts = 24
 
 // FirstWrong returns the position of the first slot that pays somebody else, or -1. The receiver may be nil.
 func (p *Payees) FirstWrong() int {
@@ -49,11 +69,24 @@ func (p *Payees) FirstWrong() int {
 	return slices.IndexFunc(p.Slots, func(slot Payee) bool { return slot.Party.IsWrong() })
 }
 
-// HasSeen reports whether the machine came with an account, or got it without losing one of its owner's.
-func (p *Payees) HasSeen(account string) bool { return containsAccount(p.Seen, account) }
+// IsUnknown reports whether a slot has an account that is on no list, and about which a person must be asked.
+func (p *Payees) IsUnknown(slot Payee) bool {
+	return p.Checked && slot.Party == workload.PartyUnlisted && !slot.Excused
+}
+
+// HasUnknown reports whether IsUnknown holds for any slot. The receiver may be nil.
+func (p *Payees) HasUnknown() bool { return p != nil && slices.ContainsFunc(p.Slots, p.IsUnknown) }
+
+// CameWith reports whether an account is in Found.
+func (p *Payees) CameWith(account string) bool { return containsAccount(p.Found, account) }
 
 func containsAccount(list []string, account string) bool {
 	return slices.ContainsFunc(list, func(other string) bool { return strings.EqualFold(other, account) })
+}
+
+// IsUnchecked reports whether an ASIC belongs to a customer who has no allowed accounts.
+func (s *State) IsUnchecked(d *Device) bool {
+	return s.Has(FeatureAccountLists) && d.Payees != nil && !d.Payees.Checked
 }
 
 // SlotAt returns the position of the first slot with a pool's address, or -1.
@@ -64,13 +97,15 @@ func (d *Device) SlotAt(address string) int {
 	return slices.IndexFunc(d.Slots.List(), func(slot workload.PoolSlot) bool { return slot.Pool == address })
 }
 
-// PaysOthersAt reports whether the machine's work for a pool's address pays somebody else than its owner.
+// PaysOthersAt reports whether the machine's work for a pool's address pays somebody else than its owner. That also
+// holds for the unknown account of a machine that nobody has claimed.
 func (d *Device) PaysOthersAt(address string) bool {
-	if d.Payees.FirstWrong() < 0 {
+	p := d.Payees
+	if p == nil || (p.WrongSince == 0 && !p.Unclaimed) {
 		return false
 	}
 	at := d.SlotAt(address)
-	return at >= 0 && d.Payees.Slots[at].Party.IsWrong()
+	return at >= 0 && (p.Slots[at].Party.IsWrong() || (p.Unclaimed && p.IsUnknown(p.Slots[at])))
 }
 
 // HasBackupAt reports whether an address is one of the machine's backup pools, with an account of its owner.
@@ -83,57 +118,103 @@ func (d *Device) HasBackupAt(address string) bool {
 type payeeRule struct {
 	*accounts
 	at workload.Instant
+	// hasLists is set under FeatureAccountLists.
+	hasLists bool
 	// asksByDefault is the default of Site.Adopt.
 	asksByDefault bool
+	sites         *hostingSites
 	// edited says that a person has just changed the policy, and was told which accounts that replaces.
 	edited bool
 	// strayMACs is set with edited. See State.tenantsWithStrayMACs.
 	strayMACs func() map[workload.TenantName]bool
 }
 
-func (s *State) payeeRule(a *accounts, edited bool) payeeRule {
-	return payeeRule{accounts: a, at: s.At, asksByDefault: s.BeganWith(FeaturePayees), edited: edited}
+func (s *State) payeeRule(a *accounts, sites *hostingSites) payeeRule {
+	return payeeRule{accounts: a, sites: sites, at: s.At, hasLists: s.Has(FeatureAccountLists), asksByDefault: s.BeganWith(FeaturePayees)}
 }
 
 // next returns a device's Payees, given the former ones or nil. It returns before if nothing has changed.
 func (r payeeRule) next(d *Device, before *Payees) *Payees {
-	if d.Slots == "" {
+	if d.Slots == "" && (before == nil || !r.hasLists) {
 		return nil
 	}
 	last := cmp.Or(before, &Payees{Owner: d.Owner()})
-	p := &Payees{Owner: d.Owner(), Transferred: last.Transferred || last.Owner != d.Owner(), Seen: last.Seen}
-	for i, slot := range d.Slots.List() {
-		payee := r.payee(slot.User, p.Owner)
-		switch {
-		case p.HasSeen(payee.Account):
-		case payee.Party.IsOwner() || p.Owner != "" || !last.intrudes(payee, i):
-			p.Seen = append(slices.Clip(p.Seen), payee.Account)
-		case payee.Party == workload.PartyUnlisted:
-			payee.Party = workload.PartyStranger
-		}
-		if payee.Party.IsWrong() {
-			p.WrongSince = cmp.Or(last.WrongSince, r.at)
-		}
-		p.Slots = append(p.Slots, payee)
+	p := &Payees{Owner: d.Owner(), Transferred: last.Transferred || last.Owner != d.Owner()}
+	if r.hasLists {
+		r.checkSlots(d, last, p)
+	} else {
+		r.guessSlots(d, last, p)
 	}
-	p.Seen = p.Seen[max(len(p.Seen)-maxSeenAccounts, 0):]
-	for _, account := range p.Seen {
-		if r.payee(account, p.Owner).Party == workload.PartyOwner {
-			p.Own = append(p.Own, account)
-		}
+	if slices.ContainsFunc(p.Slots, func(slot Payee) bool { return slot.Party.IsWrong() }) {
+		p.WrongSince = cmp.Or(last.WrongSince, r.at)
 	}
-	r.decideAdoption(d, last, p)
 	if reflect.DeepEqual(p, before) {
 		return before
 	}
 	return p
 }
 
-// intrudes reports whether a new account in a slot has taken the place of the owner's, now or earlier.
-func (p *Payees) intrudes(payee Payee, slot int) bool {
-	isIntruder := func(old Payee) bool { return old.Party.IsWrong() && !p.HasSeen(old.Account) }
-	if slot < len(p.Slots) && (p.Slots[slot].Party.IsOwner() || isIntruder(p.Slots[slot])) {
-		return true
+// checkSlots fills in p by the lists of allowed accounts.
+func (r payeeRule) checkSlots(d *Device, last, p *Payees) {
+	p.Checked = r.checked[p.Owner]
+	for i, slot := range d.Slots.List() {
+		payee := r.payee(slot.User, p.Owner)
+		if i > 0 && payee.Party == workload.PartyHost && r.set.SharesWithHost(p.Owner) {
+			payee.Party = workload.PartyShare
+		}
+		payee.Excused = p.Checked && last.Owner == p.Owner && last.excuses(payee, i, d.PredatesLists)
+		p.Slots = append(p.Slots, payee)
 	}
-	return slices.ContainsFunc(p.Slots, func(old Payee) bool { return isIntruder(old) && old.Account == payee.Account })
+	p.Found = last.Found
+	if len(last.Found) == 0 || last.Owner != p.Owner || !p.Checked {
+		p.Found = withAccounts(last.Found, p.Slots)
+	}
+	for _, account := range withAccounts(last.Own, p.Slots) {
+		if r.payee(account, p.Owner).Party == workload.PartyOwner {
+			p.Own = append(p.Own, account)
+		}
+	}
+	for i, payee := range p.Slots {
+		p.Slots[i] = r.markStranger(d, p, payee)
+	}
+	if undone, _ := d.Conditions.Find(workload.FaultUndone); undone.PoolUser != "" && r.set.Cluster().Payout == nil {
+		if payee := r.markStranger(d, p, r.payee(undone.PoolUser, p.Owner)); payee.Party.IsWrong() {
+			p.Undone = &payee
+		}
+	}
+	evidence := r.readSlots(d, last, p)
+	r.decideAdoption(d, last, p, evidence)
+	p.Anonymous = !p.Adopted && evidence.hidden
+	p.Unclaimed = !p.Adopted && p.Owner == "" && p.HasUnknown() && r.sites.has(d.Site)
+}
+
+// excuses reports whether an unlisted account has been in a slot since before the lists, without an incident.
+func (p *Payees) excuses(payee Payee, slot int, predatesLists bool) bool {
+	if payee.Party != workload.PartyUnlisted {
+		return false
+	}
+	if slot >= len(p.Slots) {
+		return predatesLists
+	}
+	old := p.Slots[slot]
+	return strings.EqualFold(old.Account, payee.Account) && (old.Excused || (predatesLists && old.Party == workload.PartyUnlisted))
+}
+
+// markStranger turns an account that its owner's list lacks into a stranger's. An account that the machine came with stays
+// unlisted while a person has yet to say whose the machine is, or while Sluice is to replace it.
+func (r payeeRule) markStranger(d *Device, p *Payees, payee Payee) Payee {
+	if p.IsUnknown(payee) && !(p.CameWith(payee.Account) && (p.Owner == "" || r.wantsPools(d))) {
+		payee.Party = workload.PartyStranger
+	}
+	return payee
+}
+
+// withAccounts returns a record of accounts with those of some slots.
+func withAccounts(record []string, slots []Payee) []string {
+	for _, slot := range slots {
+		if !containsAccount(record, slot.Account) {
+			record = append(slices.Clip(record), slot.Account)
+		}
+	}
+	return record[max(len(record)-maxRecordedAccounts, 0):]
 }

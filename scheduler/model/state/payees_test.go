@@ -12,15 +12,23 @@ import (
 )
 
 const (
-	payeeMAC   = "02:00:00:00:00:01"
-	hostsPool  = `{kind: Pool, name: p, coin: BTC, endpoints: ["stratum+tcp://p.example:1"], scheme: FPPS, wallet: w}`
-	acmesPool  = `{kind: Pool, name: a, coin: BTC, endpoints: ["stratum+tcp://a.example:1"], scheme: FPPS, wallet: a, scope: {tenant: acme}}`
-	payeeCoin  = `{kind: Coin, name: BTC, algorithm: sha256d, hashprice: {feed: btc}}`
-	acmeWallet = `{kind: Wallet, name: a, coin: BTC, address: acme}`
+	payeeMAC    = "02:00:00:00:00:01"
+	hostsPool   = `{kind: Pool, name: p, coin: BTC, endpoints: ["stratum+tcp://p.example:1"], scheme: FPPS, wallet: w}`
+	acmesPool   = `{kind: Pool, name: a, coin: BTC, endpoints: ["stratum+tcp://a.example:1"], scheme: FPPS, wallet: a, scope: {tenant: acme}}`
+	payeeCoin   = `{kind: Coin, name: BTC, algorithm: sha256d, hashprice: {feed: btc}}`
+	spareWallet = `{kind: Wallet, name: b, coin: BTC, address: b}`
+	acmeWallet  = `{kind: Wallet, name: a, coin: BTC, address: acme}`
 )
 
-// payeePolicy describes a policy with one ASIC.
-type payeePolicy struct{ site, account, owner, mac, more string }
+// payeePolicy describes a policy with one ASIC. contract has further keys of the owner's Tenant.
+type payeePolicy struct{ site, account, owner, mac, contract, more string }
+
+// otherMAC gives a contract a machine that is not the test's.
+const otherMAC = "02:00:00:00:00:10"
+
+func hostAllows(account string) string {
+	return `{kind: Cluster, name: ` + config.ClusterName + `, accounts: [` + account + `]}`
+}
 
 func (p payeePolicy) documents() []string {
 	docs := []string{`{kind: Site, name: north, zone: UTC, power: {cap: 1MW}` + p.site + `}`, payeeCoin, hostsPool, acmesPool, acmeWallet,
@@ -28,7 +36,7 @@ func (p payeePolicy) documents() []string {
 	for _, name := range []string{"acme", "bolt"} {
 		machines := ""
 		if name == p.owner {
-			machines = `, machines: [{macs: ["` + cmp.Or(p.mac, payeeMAC) + `"]}]`
+			machines = `, machines: [{macs: ["` + cmp.Or(p.mac, payeeMAC) + `"]}]` + p.contract
 		}
 		docs = append(docs, `{kind: Tenant, name: `+name+machines+`}`)
 	}
@@ -45,14 +53,17 @@ func asicWith(users ...string) workload.Device {
 	for i, user := range users {
 		slots = append(slots, workload.PoolSlot{Pool: []string{"p.example:1", "b.example:1", "c.example:1"}[i], User: user})
 	}
-	d.Slots = workload.JoinSlots(slots)
+	d.Slots = cmp.Or(workload.JoinSlots(slots), workload.BlankSlots)
 	return d
 }
 
 func clusterWithASIC(t *testing.T, p payeePolicy, users ...string) *cluster {
-	c := founded(t, p.documents()...)
+	return founded(t, p.documents()...).withASIC(asicWith(users...))
+}
+
+func (c *cluster) withASIC(d workload.Device) *cluster {
 	node := hostedNode()
-	node.Devices[0] = asicWith(users...)
+	node.Devices[0] = d
 	c.do(Command{Node: node})
 	return c
 }
@@ -78,20 +89,29 @@ func TestWhomEachSlotPays(t *testing.T) {
 		users  []string // Each entry is one report, with blanks between its slots.
 		want   string
 	}{
-		"own accounts in any spelling": {payeePolicy{}, []string{"me.r1 ME me/r1"}, "owner owner owner"},
-		"a subaccount":                 {payeePolicy{}, []string{"me_acme.r1 meadow"}, "unlisted unlisted"},
-		"an account with dots":         {payeePolicy{account: "jo.e@x.example"}, []string{"jo.e@x.example.r1 jo.r1"}, "owner unlisted"},
-		"a hosted machine":             {payeePolicy{owner: "acme"}, []string{"acme.1 me.1 other.1"}, "owner host unlisted"},
-		"another customer":             {payeePolicy{owner: "bolt"}, []string{"acme.1"}, "customer"},
-		"a customer's new account":     {payeePolicy{owner: "acme"}, []string{"acme.1", "other.1"}, "unlisted"},
-		"a thief":                      {payeePolicy{}, []string{"me.1 me.1", "thief.1 me.1"}, "stranger owner"},
-		"a thief in a backup slot":     {payeePolicy{}, []string{"me.1 me.1", "me.1 thief.1"}, "owner stranger"},
-		"a thief that moves":           {payeePolicy{}, []string{"me.1", "thief.1", "other.1 thief.1"}, "stranger stranger"},
-		"a further backup pool":        {payeePolicy{}, []string{"me.1", "me.1 other.1"}, "owner unlisted"},
-		"a canary that goes back":      {payeePolicy{}, []string{"old.1", "me.1", "old.1"}, "unlisted"},
-		"a Wallet without a Pool":      {payeePolicy{more: `{kind: Wallet, name: b, coin: BTC, address: b}`}, []string{"me.1", "b.1"}, "owner"},
-		"another form of worker":       {payeePolicy{more: steer + `"{wallet.address}_{rack}"]}`}, []string{"me.1", "me_r1"}, "owner"},
-		"an account in the Miner":      {payeePolicy{more: steer + `"farm.{rack}"]}`}, []string{"me.1", "farm.r1"}, "owner"},
+		"own accounts in any spelling":    {payeePolicy{}, []string{"me.r1 ME me/r1"}, "owner owner owner"},
+		"a subaccount":                    {payeePolicy{}, []string{"me_acme.r1 meadow"}, "unlisted unlisted"},
+		"an account with dots":            {payeePolicy{account: "jo.e@x.example"}, []string{"jo.e@x.example.r1 jo.r1"}, "owner unlisted"},
+		"a hosted machine":                {payeePolicy{owner: "acme"}, []string{"acme.1 me.1 other.1"}, "owner host unlisted"},
+		"another customer":                {payeePolicy{owner: "bolt"}, []string{"acme.1"}, "customer"},
+		"a customer's new account":        {payeePolicy{owner: "acme"}, []string{"acme.1", "other.1"}, "stranger"},
+		"an unchecked customer's":         {payeePolicy{owner: "bolt"}, []string{"bolt.1", "other.1 me.1"}, "unlisted host"},
+		"a customer's list":               {payeePolicy{owner: "bolt", contract: ", accounts: [Bolt]"}, []string{"bolt.1 other.1"}, "owner stranger"},
+		"a list beside a Pool":            {payeePolicy{owner: "acme", contract: ", accounts: [b]"}, []string{"acme.1", "b.1 acme.1"}, "owner owner"},
+		"the host's list":                 {payeePolicy{more: hostAllows("b")}, []string{"me.1", "b.1"}, "owner"},
+		"the same in a customer's":        {payeePolicy{owner: "bolt", more: hostAllows("b")}, []string{"b.1"}, "host"},
+		"a customer's list in the host's": {payeePolicy{owner: "bolt", mac: otherMAC, contract: ", accounts: [b]"}, []string{"b.1"}, "customer"},
+		"the host's share":                {payeePolicy{owner: "bolt", contract: ", sharesWithHost: true"}, []string{"bolt.1 me.1 acme.1"}, "unlisted share customer"},
+		"more than its share":             {payeePolicy{owner: "acme", contract: ", sharesWithHost: true"}, []string{"me.1 acme.1"}, "host owner"},
+		"an assigned Wallet":              {payeePolicy{owner: "bolt", mac: otherMAC, contract: ", accounts: [b]", more: spareWallet}, []string{"b.1"}, "customer"},
+		"a thief":                         {payeePolicy{}, []string{"me.1 me.1", "thief.1 me.1"}, "stranger owner"},
+		"a thief in a backup slot":        {payeePolicy{}, []string{"me.1 me.1", "me.1 thief.1"}, "owner stranger"},
+		"a thief that moves":              {payeePolicy{}, []string{"me.1", "thief.1", "other.1 thief.1"}, "stranger stranger"},
+		"a further backup pool":           {payeePolicy{}, []string{"me.1", "me.1 other.1"}, "owner stranger"},
+		"a canary that goes back":         {payeePolicy{}, []string{"old.1", "me.1", "old.1"}, "unlisted"},
+		"a Wallet without a Pool":         {payeePolicy{more: spareWallet}, []string{"me.1", "b.1"}, "owner"},
+		"another form of worker":          {payeePolicy{more: steer + `"{wallet.address}_{rack}"]}`}, []string{"me.1", "me_r1"}, "owner"},
+		"an account in the Miner":         {payeePolicy{more: steer + `"farm.{rack}"]}`}, []string{"me.1", "farm.r1"}, "owner"},
 	} {
 		c := clusterWithASIC(t, tc.policy, strings.Fields(tc.users[0])...)
 		for _, report := range tc.users[1:] {
@@ -111,6 +131,7 @@ func TestAFormerAccountKeepsItsOwner(t *testing.T) {
 }
 
 func TestWhatAdoptsAMachine(t *testing.T) {
+	hosting := payeePolicy{owner: "bolt", mac: otherMAC}
 	watch, named := payeePolicy{site: ", control: watch"}, `, adoptedMacs: ["`+payeeMAC+`"]`
 	for name, tc := range map[string]struct {
 		users    string
@@ -130,7 +151,18 @@ func TestWhatAdoptsAMachine(t *testing.T) {
 		"a workshop's account in one":     {"old.1", []payeePolicy{{owner: "acme"}}, false},
 		"a MAC that leaves its contract":  {"bolt.1", []payeePolicy{{owner: "bolt"}, {}}, false},
 		"the same after the set-up":       {"bolt.1", []payeePolicy{{site: named}, {site: named, owner: "bolt"}, {site: named}}, false},
-		"a mistyped MAC":                  {"acme.1", []payeePolicy{{owner: "acme"}, {owner: "acme", mac: "02:00:00:00:00:10"}}, false},
+		"a mistyped MAC":                  {"acme.1", []payeePolicy{{owner: "acme"}, {owner: "acme", mac: otherMAC}}, false},
+		"an unassigned Wallet":            {"b.1", []payeePolicy{{more: spareWallet}}, false},
+		"allowing its account":            {"b.1", []payeePolicy{{}, {more: hostAllows("b")}}, false},
+		"allowing its backup pool":        {"me.1 b.1", []payeePolicy{{}, {more: hostAllows("b")}}, false},
+		"the sale of one that is allowed": {"b.1", []payeePolicy{{owner: "bolt", contract: ", accounts: [b]"}, {more: hostAllows("b")}}, false},
+		"no pools, and no customers":      {"", []payeePolicy{{}}, true},
+		"no pools, among customers":       {"", []payeePolicy{hosting}, false},
+		"the same at the step to full":    {"", []payeePolicy{{site: watch.site, owner: "bolt", mac: otherMAC}, hosting}, false},
+		"the same under adopt: all":       {"", []payeePolicy{{site: ", adopt: all", owner: "bolt", mac: otherMAC}}, true},
+		"the same in adoptedMacs":         {"", []payeePolicy{{site: named, owner: "bolt", mac: otherMAC}}, true},
+		"the same with a contract":        {"", []payeePolicy{hosting, {owner: "acme"}}, true},
+		"what Sluice may have written":    {"me.1", []payeePolicy{{}, {owner: "bolt"}, hosting, hosting}, false},
 		"the sale of a customer's listed": {"acme.1", []payeePolicy{{owner: "acme"}, {}}, true},
 	} {
 		c := clusterWithASIC(t, tc.policies[0], strings.Fields(tc.users)...)
@@ -162,7 +194,8 @@ func TestAChangeListsWhatItReplaces(t *testing.T) {
 	expect.Equal(t, "the step to power", lines(payeePolicy{site: ", control: power"}), nil)
 	expect.Equal(t, "the step to full", lines(payeePolicy{}), []string{
 		`Sluice will replace the account "old" with "me" on 1 machine`,
-		`Sluice will drop the backup pool c.example:1 with the account "other" from 1 machine; to keep it, add a Wallet or a Pool with that account`})
+		`Sluice will drop the backup pool c.example:1 with the account "other" from 1 machine; ` +
+			`to keep it, first allow that account with sluice device allow-accounts`})
 	c.setPolicy(payeePolicy{}.documents()...)
 	expect.Equal(t, "a later change", lines(payeePolicy{site: ", rebootAsics: true"}), nil)
 }

@@ -1,7 +1,9 @@
 package state
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -18,10 +20,12 @@ func (s *State) trackPayees(old, d *Device) {
 	if old.UUID != d.UUID {
 		before = nil
 	}
-	if before != nil && old.Equal(&d.Device) && old.placedSeat() == d.placedSeat() && old.Site == d.Site && before.Owner == d.Owner() {
+	unchanged := before != nil && old.Equal(&d.Device) && old.placedSeat() == d.placedSeat() && old.Site == d.Site && before.Owner == d.Owner()
+	if unchanged && old.PredatesLists == d.PredatesLists {
 		return
 	}
-	d.Payees = s.payeeRule(s.accounts(), false).next(d, before)
+	d.Payees = s.payeeRule(s.accounts(), s.hostingSites()).next(d, before)
+	d.PredatesLists = d.PredatesLists && d.Slots == workload.UnreadSlots
 	if d.Payees != old.Payees {
 		s.touch(d.Node)
 	}
@@ -37,7 +41,9 @@ func (s *State) withPayeesUnder(set *config.Set, former []Listing) (changed []De
 			continue
 		}
 		if owners == nil {
-			rule, owners = s.payeeRule(newAccounts(set, former), true), newHosts(s.RulesOf(set))
+			owners = newHosts(s.RulesOf(set))
+			rule = s.payeeRule(newAccounts(set, former), s.newHostingSites(owners))
+			rule.edited = true
 			rule.strayMACs = sync.OnceValue(func() map[workload.TenantName]bool { return s.tenantsWithStrayMACs(set) })
 		}
 		next := *d
@@ -65,9 +71,11 @@ func (d *Device) RemovedAccount(set *config.Set) string {
 	if at < 0 || d.siteControl(set) != workload.ControlFull {
 		return ""
 	}
-	ownersPools := d.Hosting != nil && d.Hosting.KeepsPools
-	if ownersPools || (at > 0 && !d.KeepsPools(set)) {
-		return d.Payees.Slots[at].Account
+	wrong := d.Payees.Slots[at]
+	// Sluice can have written only the account of a Pool, and takes nothing else out of a customer's own pools.
+	ownWrite := d.Hosting != nil && d.Hosting.KeepsPools && wrong.Party != workload.PartyStranger && wrong.Source == ""
+	if ownWrite || (at > 0 && !d.KeepsPools(set)) {
+		return wrong.Account
 	}
 	return ""
 }
@@ -76,10 +84,14 @@ func (d *Device) RemovedAccount(set *config.Set) string {
 func (d Device) losses(set *config.Set) []mining.Replacement {
 	if d.KeepsPools(set) {
 		account := d.RemovedAccount(set)
-		if account == "" || len(d.Payees.Seen) < 2 { // With one account, the machine has nothing else to go back to.
+		isOther := func(found string) bool { return !strings.EqualFold(found, account) }
+		if account == "" || !slices.ContainsFunc(d.Payees.Found, isOther) { // The machine has nothing else to go back to.
 			return nil
 		}
 		return []mining.Replacement{{Kind: mining.RestoresAccount, Account: account}}
+	}
+	if len(d.Payees.Slots) == 0 && d.Slots != workload.BlankSlots {
+		return nil
 	}
 	d.Avoids, d.Work.Pool, d.OwnPool = nil, "", ""
 	d.Work.Pool = d.PricingPool(set, "")
@@ -112,7 +124,7 @@ func (s *State) ReplacedByPolicy(set *config.Set) mining.Replacements {
 			after = changed[id]
 		}
 		isOld := func(r mining.Replacement) bool { return slices.Contains(anyway, r) }
-		replaced.Add(slices.DeleteFunc(after.losses(set), isOld)...)
+		replaced.Add(cmp.Or(after.Owner(), d.Owner()), slices.DeleteFunc(after.losses(set), isOld)...)
 	}
 	return replaced
 }
@@ -123,7 +135,7 @@ func (s *State) ReplacedByAdoption(ids []workload.DeviceID) mining.Replacements 
 	for _, id := range ids {
 		if d := s.Devices.At(id); d.AwaitsAdoption() {
 			d.Payees = d.Payees.adopted()
-			replaced.Add(d.losses(s.Policy)...)
+			replaced.Add(d.Owner(), d.losses(s.Policy)...)
 		}
 	}
 	return replaced

@@ -198,6 +198,7 @@ func (s *State) applyRaise(c SchemaRaised) Result {
 	notedForgotten := s.Has(FeatureForgottenJobs)
 	was4 := !s.Has(FeatureMeasuredDraw)
 	hadUsers := s.Has(FeatureUsers)
+	hadAccountLists := s.Has(FeatureAccountLists)
 	s.Schema = max(s.Schema, c.To)
 	if !hadUsers && s.Has(FeatureUsers) {
 		s.startUsers()
@@ -220,6 +221,9 @@ func (s *State) applyRaise(c SchemaRaised) Result {
 	}
 	if !notedForgotten {
 		s.estimateForgotten()
+	}
+	if !hadAccountLists && s.Has(FeatureAccountLists) {
+		s.startAccountLists()
 	}
 	return Result{}
 }

@@ -245,6 +245,8 @@ type Device struct {
 	Hosting *Hosting `json:"hosting,omitempty"`
 	// Payees is set for an ASIC that has reported its pools.
 	Payees *Payees `json:"payees,omitempty"`
+	// PredatesLists marks an ASIC that was there before FeatureAccountLists, until its pools are next compared.
+	PredatesLists bool `json:"predates_lists,omitempty"`
 	// Rested is a hosted machine's past time in curtailments, in milliseconds. It fades from day to day.
 	Rested int64 `json:"rested,omitempty"`
 	// Resuming says that a hosted machine's curtailment is over, and that its node has not started it yet.

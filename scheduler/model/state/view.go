@@ -108,11 +108,12 @@ type memo struct {
 	places  map[workload.DeviceID]*rowCache     // where devices stand, see clerk
 	alike   map[rowCacheKey]*rowCache
 
-	hosts     *hosts          // See State.hosts.
-	accounts  *accounts       // See State.accounts.
-	lastStart workload.NodeID // See nodesForJobs.
-	unbooked  bool            // See ForkUnbooked.
-	batch     *batchMemo      // It is nil unless a JobBatch is being applied or drafted.
+	hosts        *hosts          // See State.hosts.
+	accounts     *accounts       // See State.accounts.
+	hostingSites *hostingSites   // See State.hostingSites.
+	lastStart    workload.NodeID // See nodesForJobs.
+	unbooked     bool            // See ForkUnbooked.
+	batch        *batchMemo      // It is nil unless a JobBatch is being applied or drafted.
 }
 
 func newMemo() *memo { return &memo{touched: map[workload.NodeID]bool{}} }

@@ -1,10 +1,7 @@
 package incident
 
 import (
-	"fmt"
-	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -13,9 +10,14 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// correctionTime is how long Sluice may take to correct an account by itself, in milliseconds of the real clock. A node
-// reads the pools once a minute, so the incident still comes within two.
-const correctionTime = 30_000
+// These spans are in milliseconds of the real clock.
+const (
+	// correctionTime is how long Sluice may take to correct an account by itself. A node reads the pools once a minute,
+	// so the incident still comes within two.
+	correctionTime = 30_000
+	// undoneTime is how long an incident stays after a node has undone a theft, so that people get to hear of it.
+	undoneTime = 90_000
+)
 
 // accountFault groups the machines of a node that need the same step.
 type accountFault struct {
@@ -25,10 +27,21 @@ type accountFault struct {
 	party workload.Party
 }
 
-// hasAccountTrouble reports whether findAccountFaults may object to a device.
-func hasAccountTrouble(d *state.Device) bool { return d.Payees.FirstWrong() >= 0 || d.AwaitsAdoption() }
+func (f accountFault) key() string {
+	names := []string{string(f.node), string(f.party)}
+	if f.owner != "" {
+		names = append(names, string(f.owner))
+	}
+	return key(f.kind, names...)
+}
 
-// findAccountFaults finds the ASICs that pay somebody else than their owner, and those that await their adoption.
+// hasAccountTrouble reports whether findAccountFaults may object to a device.
+func hasAccountTrouble(d *state.Device) bool {
+	p := d.Payees
+	return p != nil && (p.FirstWrong() >= 0 || p.Undone != nil || p.HasUnknown() || d.AwaitsAdoption())
+}
+
+// findAccountFaults finds the ASICs that pay an account outside their owner's list, and those that await their adoption.
 func (l *list) findAccountFaults() {
 	var faults []accountFault
 	groups := map[accountFault][]*state.Device{}
@@ -48,35 +61,63 @@ func (l *list) findAccountFaults() {
 }
 
 func (l *list) accountFault(d *state.Device) (accountFault, bool) {
-	if !hasAccountTrouble(d) || d.Use.Kind == workload.Offline || d.Use.Kind == workload.Unknown {
+	if !hasAccountTrouble(d) || !isHeard(d) {
 		return accountFault{}, false
 	}
 	f := accountFault{kind: UnknownAccount, node: d.Node, owner: d.Owner(), party: workload.PartyUnlisted}
-	at := d.Payees.FirstWrong()
-	if at < 0 {
-		return f, d.Slots != workload.UnreadSlots || l.sampleOf(*d).Hashrate > 0
+	wrong, found := l.wrongPayee(d)
+	if !found {
+		return f, l.needsDecision(d)
 	}
-	wrong := d.Payees.Slots[at]
 	f.party = wrong.Party
-	if f.owner != "" || !d.Payees.HasSeen(wrong.Account) { // Otherwise it came that way, and its contract may be late.
+	if f.owner != "" || !d.Payees.CameWith(wrong.Account) { // Otherwise its contract may be late.
 		f.kind = Payout
 	}
-	if d.AwaitsAdoption() {
+	_, open := l.View.Incident(f.key())
+	switch {
+	case d.AwaitsAdoption():
+		return f, true
+	case d.HasCondition(workload.FaultPayout): // Its node has raised the incident.
+		return f, false
+	case open, d.Payees.Undone != nil, d.KeepsPools(l.View.Policy) && d.RemovedAccount(l.View.Policy) == "":
 		return f, true
 	}
-	corrects := !d.KeepsPools(l.View.Policy) || d.RemovedAccount(l.View.Policy) != ""
-	isRecent := l.Now-max(d.Payees.WrongSince, d.Since) < l.marketSpan(correctionTime)
-	nodeReports := d.HasCondition(workload.FaultPayout, workload.FaultContested)
-	return f, l.sampleOf(*d).Hashrate > 0 && !nodeReports && !(corrects && isRecent)
+	// Sluice is about to correct the machine, and does so before it wakes one.
+	return f, l.sampleOf(*d).Hashrate > 0 && l.Now-max(d.Payees.WrongSince, d.Since) >= l.marketSpan(correctionTime)
+}
+
+// wrongPayee returns the first account of somebody else that a machine has, or that it had a moment ago.
+func (l *list) wrongPayee(d *state.Device) (state.Payee, bool) {
+	if at := d.Payees.FirstWrong(); at >= 0 {
+		return d.Payees.Slots[at], true
+	}
+	if undone, _ := d.Conditions.Find(workload.FaultUndone); d.Payees.Undone != nil && l.Wall-undone.Since < undoneTime {
+		return *d.Payees.Undone, true
+	}
+	return state.Payee{}, false
+}
+
+// needsDecision reports whether a person must say whose a machine is, or whose its accounts are.
+func (l *list) needsDecision(d *state.Device) bool {
+	p, sample := d.Payees, l.sampleOf(*d)
+	switch {
+	case d.Slots == workload.UnreadSlots:
+		return d.AwaitsAdoption() && sample.Hashrate > 0
+	case d.AwaitsAdoption():
+		isUnassigned := func(slot state.Payee) bool { return slot.Source == state.SourceWallet || !slot.Party.IsOwner() }
+		return p.Anonymous || slices.ContainsFunc(p.Slots, isUnassigned)
+	case !p.HasUnknown():
+		return false
+	case d.KeepsPools(l.View.Policy), d.HasCondition(workload.FaultContested), d.Frozen(l.View.Policy, l.Now):
+		return true
+	}
+	// A person has agreed that Sluice replaces the account. A backup pool goes only at the machine's next wake.
+	active := d.SlotAt(sample.Pool)
+	return sample.Hashrate > 0 && active > 0 && p.IsUnknown(p.Slots[active]) && !p.IsUnknown(p.Slots[0])
 }
 
 func (l *list) accountIncident(f accountFault, group []*state.Device) Incident {
-	names := []string{string(f.node), string(f.party)}
-	if f.owner != "" {
-		names = append(names, string(f.owner))
-	}
-	i := Incident{Key: key(f.kind, names...), Kind: f.kind, Code: "UNKNOWN_ACCOUNT", Cause: string(f.party), Node: f.node,
-		Place: placeOf(*group[0])}
+	i := Incident{Key: f.key(), Kind: f.kind, Code: "UNKNOWN_ACCOUNT", Cause: string(f.party), Node: f.node, Place: placeOf(*group[0])}
 	if f.kind == Payout {
 		i.Code = "WRONG_ACCOUNT"
 	}
@@ -85,40 +126,23 @@ func (l *list) accountIncident(f accountFault, group []*state.Device) Incident {
 	for _, d := range group {
 		addresses = append(addresses, d.Seat.Address)
 		i.Devices = append(i.Devices, d.ID)
-		i.addShare(d.ID, Share{Loss: l.divertedRevenue(d), Text: describeAccounts(f, accountsOf(d, f.party))})
+		i.addShare(d.ID, Share{Loss: l.divertedRevenue(d), Text: describeAccounts(f, []*state.Device{d})})
 		if d.AwaitsAdoption() {
 			unadopted = append(unadopted, d)
 		}
 	}
 	i.What = FormatDevices(i.Devices)
-	inFirstSlot := func(d *state.Device) bool { return len(d.Payees.Slots) == 0 || d.Payees.Slots[0].Party == f.party }
-	i.Text = describeAccounts(f, accountsWithMachines(group, f.party))
-	if !slices.ContainsFunc(group, inFirstSlot) {
-		i.Text += "; that is in a backup pool"
-	}
-	i.Text += "; at " + display.FirstFew(addresses)
-	i.Next, i.Step = nextForAccounts(f, len(unadopted) > 0), nextstep.ExplainDevice.On(string(group[0].ID))
-	if len(unadopted) > 0 {
+	i.Text = describeAccounts(f, group) + "; at " + display.FirstFew(addresses)
+	i.Next = nextForAccounts(f, group)
+	switch {
+	case len(unadopted) > 0:
 		i.Step = nextstep.AdoptDevices.On(strings.ReplaceAll(FormatDevices(likeTheFirst(unadopted, f.party)), " ", ""))
+	case f.party == workload.PartyUnlisted, f.party == workload.PartyStranger && f.owner != "":
+		i.Step = nextstep.Allow(f.owner)
+	default:
+		i.Step = nextstep.ExplainDevice.On(string(group[0].ID))
 	}
 	return i
-}
-
-// accountsWithMachines lists the accounts of one party in a group. Each names its machines, unless all of them have it.
-func accountsWithMachines(group []*state.Device, party workload.Party) (accounts []string) {
-	machines := map[string][]workload.DeviceID{}
-	for _, d := range group {
-		for _, account := range accountsOf(d, party) {
-			machines[account] = append(machines[account], d.ID)
-		}
-	}
-	for _, account := range slices.Sorted(maps.Keys(machines)) {
-		if ids := machines[account]; len(ids) < len(group) {
-			account += " (" + FormatDevices(ids) + ")"
-		}
-		accounts = append(accounts, account)
-	}
-	return accounts
 }
 
 // likeTheFirst returns the machines with the same accounts as the first. The others may have another owner, so one
@@ -135,54 +159,8 @@ func likeTheFirst(group []*state.Device, party workload.Party) (ids []workload.D
 
 // divertedRevenue returns what one of the host's machines mines for others. A customer's coins are not the host's loss.
 func (l *list) divertedRevenue(d *state.Device) workload.Rate {
-	if d.Hosting != nil || !d.PaysOthersAt(l.sampleOf(*d).Pool) {
+	if d.Hosting != nil || d.Payees.FirstWrong() < 0 || !d.PaysOthersAt(l.sampleOf(*d).Pool) {
 		return 0
 	}
 	return l.loss(*d, true)
-}
-
-// accountsOf returns a machine's accounts of one party, each in quotes.
-func accountsOf(d *state.Device, party workload.Party) (accounts []string) {
-	for _, slot := range d.Payees.Slots {
-		if quoted := strconv.Quote(slot.Account); slot.Party == party && !slices.Contains(accounts, quoted) {
-			accounts = append(accounts, quoted)
-		}
-	}
-	return accounts
-}
-
-// describeAccounts names no other tenant, because the machine's owner reads it too.
-func describeAccounts(f accountFault, accounts []string) string {
-	if len(accounts) == 0 {
-		return "It does not show its pools, so Sluice leaves them alone"
-	}
-	subject, list := "It", display.FirstFew(accounts)
-	if f.owner != "" {
-		subject = fmt.Sprintf("It belongs to %s, and", f.owner)
-	}
-	switch {
-	case f.party == workload.PartyHost:
-		return fmt.Sprintf("%s is set to pay the host's account %s", subject, list)
-	case f.party == workload.PartyCustomer && f.owner != "":
-		return fmt.Sprintf("%s is set to pay another customer's account %s", subject, list)
-	case f.party == workload.PartyCustomer:
-		return "It is in no customer's contract, and is set to pay a customer's account " + list
-	case f.party == workload.PartyStranger:
-		return "It has left your account, and is set to pay the unknown account " + list
-	}
-	return fmt.Sprintf("%s has the unknown account %s, so Sluice leaves its pools alone", subject, list)
-}
-
-func nextForAccounts(f accountFault, awaitsAdoption bool) string {
-	switch {
-	case awaitsAdoption && f.owner == "":
-		return "if it is a customer's, add its MAC to that Tenant's machines; if it is yours, adopt it"
-	case awaitsAdoption:
-		return "adopt it to give it its owner's Pool; if the account is the owner's too, add a Wallet for it"
-	case f.owner != "":
-		return fmt.Sprintf("set its owner's account in its web interface, which Sluice does itself under control: full, given a Pool with scope: {tenant: %s}", f.owner)
-	case f.party == workload.PartyCustomer:
-		return "if it is the customer's, add its MAC to that Tenant's machines; if not, set your account in its web interface"
-	}
-	return "set your account in its web interface and change its password; if the account is yours, add a Wallet for it"
 }

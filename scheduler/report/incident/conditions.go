@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -107,6 +108,9 @@ func (l *list) stallsWithoutOutage(d *state.Device, c workload.DeviceCondition) 
 func (l *list) explanation(d *state.Device, all workload.Conditions, c workload.DeviceCondition) string {
 	if all.Has(workload.FaultMissing) && c.Code != workload.FaultMissing {
 		return workload.RuleOf(workload.FaultMissing).Summary
+	}
+	if c.Code == workload.FaultUndone && d.Payees != nil && d.Payees.Undone != nil {
+		return workload.RuleOf(workload.FaultPayout).Summary
 	}
 	if cause, explained := all.CauseOf(c); explained {
 		return cause.Rule().Summary
@@ -227,6 +231,9 @@ func quarantineNext(d *state.Device, c workload.DeviceCondition) (advice string,
 // describeOutsideChange completes the fault of a machine that follows somebody else's order.
 func describeOutsideChange(d *state.Device, f *fault) {
 	f.code = string(workload.CodeForeign)
+	if f.condition.Code == workload.FaultContested && d.Payees != nil && len(d.Payees.Slots) > 0 {
+		f.text += fmt.Sprintf("; it is set to pay the account %q", d.Payees.Slots[0].Account)
+	}
 	switch {
 	case d.Watched():
 		f.kind = Foreign

@@ -110,7 +110,7 @@ func (l *list) conditionsIn(i *Incident, d *state.Device) (found []Condition) {
 var kindSummaries = map[Kind]string{
 	NotHeard:       "offline",
 	Fenced:         "offline: its node is powered off",
-	UnknownAccount: "not adopted: it has an unknown account",
+	UnknownAccount: "its pool account needs a decision",
 	PoolDown:       "its pool is down",
 	MinerMissing:   "its miner is not installed",
 	CrashLoop:      "its miner keeps failing",

@@ -40,6 +40,7 @@ var (
 
 	ReleaseDevice = Action{"release-device", "Cluster/ReleaseDevice", "sluice gpu release {}"}
 	AdoptDevices  = Action{"adopt-devices", "Cluster/AdoptDevices", "sluice gpu adopt {}"}
+	AllowAccounts = Action{"allow-accounts", "Operator/AllowAccounts", "sluice device allow-accounts"}
 	ExplainDevice = Action{"explain-device", "Operator/ExplainGpu", "sluice explain gpu {}"}
 	ListDevices   = Action{"list-devices", "Operator/ListGpus", "sluice gpu list"}
 
@@ -76,6 +77,19 @@ func Resize(job workload.JobID, gpus int) Step {
 	s := ResizeJob.On(job.String())
 	s.GPUs = gpus
 	s.Command += " " + strconv.Itoa(gpus)
+	return s
+}
+
+// HostTarget stands for the host where a step's target is an owner. No tenant can have that name.
+const HostTarget = "_host"
+
+// Allow returns the step that fills the allowed accounts of a customer, or of the host for "".
+func Allow(owner workload.TenantName) Step {
+	if owner == "" {
+		return AllowAccounts.On(HostTarget)
+	}
+	s := AllowAccounts.On(string(owner))
+	s.Command += " --tenant " + string(owner)
 	return s
 }
 

@@ -260,7 +260,7 @@ func (s *Session) awaitCheck(ctx context.Context, pause time.Duration) error {
 // undoStray handles a miner that hashes for a pool or user that was not ordered.
 func (s *Session) undoStray(ctx context.Context, stats *statsCache, seen workload.Sample) error {
 	steering := s.Miner.Steering()
-	next := steering.Strayed(workload.Instant(time.Now().UnixMilli()), seen.User+" at "+seen.Pool, s.Yields)
+	next := steering.Strayed(workload.Instant(time.Now().UnixMilli()), workload.PoolSlot{Pool: seen.Pool, User: seen.User}, s.Yields)
 	s.Miner.Remember(steeringFact, steering)
 	switch next {
 	case supervise.Leave:

@@ -68,7 +68,7 @@ func (s *Session) prepareRemoval(found []PoolSetting) {
 	m := s.Miner
 	if len(s.Pools) > 0 {
 		steering, stray := m.Steering(), found[slices.IndexFunc(found, s.mustRemove)]
-		steering.Strayed(workload.Instant(time.Now().UnixMilli()), stray.User+" at "+workload.HostPort(stray.URL), s.Yields)
+		steering.Strayed(workload.Instant(time.Now().UnixMilli()), workload.PoolSlot{Pool: workload.HostPort(stray.URL), User: stray.User}, s.Yields)
 		m.Remember(steeringFact, steering)
 		s.Removes = "" // A repeated order is no further change.
 		return

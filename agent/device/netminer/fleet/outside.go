@@ -41,6 +41,7 @@ func (d *Driver) Outside(uuid string) (seen workload.Outside) {
 		}
 		if at := k.sleep.wakeUndone; now.Sub(at) < supervise.UndoneFor {
 			seen.Undone = "it woke without an order, and Sluice put it back to sleep at " + at.UTC().Format("15:04:05 MST")
+			seen.UndoneUser = ""
 		}
 	})
 	return seen

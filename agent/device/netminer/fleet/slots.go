@@ -42,7 +42,7 @@ func (d *Driver) Slots(uuid string) workload.PoolSlots {
 	d.fleet.mu.Lock()
 	defer d.fleet.mu.Unlock()
 	if slots, known := d.fleet.slotsByUUID[uuid]; known {
-		return slots
+		return cmp.Or(slots, workload.BlankSlots)
 	}
 	return workload.UnreadSlots
 }

@@ -28,7 +28,7 @@ func (c Change) NeedsApproval(before *config.Set) bool {
 		if d.Key.Kind == config.KindPrices { // A Prices document implies Coin and Feed documents.
 			return guards(config.KindCoin) || guards(config.KindFeed)
 		}
-		return guards(d.Key.Kind)
+		return guards(d.Key.Kind) || (guards(config.KindWallet) && c.changesAccounts(before, d.Key))
 	})
 }
 

@@ -182,6 +182,8 @@ export const api = {
   fence: (node: string) => post({}, `nodes/${encodeURIComponent(node)}/fence`, {}),
   removeNode: (node: string) => post({}, `nodes/${encodeURIComponent(node)}/remove`, {}),
   adoptDevices: (devices: string[], dry_run = false) => post({ devices: [''], notes: [''] }, 'gpus/adopt', { devices, dry_run }),
+  allowAccounts: (tenant: string, accounts: string[], dry_run = false) =>
+    post(v1.AllowAccountsResponse, 'accounts/allow', { tenant, accounts, dry_run }),
   releaseDevice: (device: string, because: string) => post({}, 'gpus/release', { device, because }),
   applyService: (document: string, dry_run = false) =>
     post(v1.ApplyServiceResponse, 'services', document, { file: 'service.yaml', dry_run }),

@@ -7,6 +7,7 @@ const deeds = {
   SubmitJob: 'Submitting jobs',
   CancelJob: 'Changing jobs',
   CheckPool: 'Testing pools',
+  AllowAccounts: 'Allowing pool accounts',
   TendDevices: 'Acting on devices',
   ReleaseDevice: 'Releasing devices',
   GpuLogs: 'Reading miners’ logs',

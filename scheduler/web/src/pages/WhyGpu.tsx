@@ -78,7 +78,7 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
               <Decision plan={e.plan} currency={e.currency} />
             </Source>
           </section>
-          <MachinePools pools={g.pools} />
+          <MachinePools of={g} />
           <Alternatives e={e} />
           <Hashprices list={e.hashprices} now={now} zone={zone} />
           <Measured list={g.benchmarks} />

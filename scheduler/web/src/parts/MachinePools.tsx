@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query';
 import { api } from '../api/client';
-import type { GpuPool } from '../api/types';
+import type { Gpu, GpuPool } from '../api/types';
 import type { Column } from '../fmt/statement';
 import { Fail } from './bits';
 import { Loading } from './known';
@@ -13,7 +13,8 @@ const parties = new Map([
   ['unlisted', 'not in the policy'],
   ['host', 'wrong: the host'],
   ['customer', 'wrong: another owner'],
-  ['stranger', 'wrong: it has replaced your account'],
+  ['stranger', 'wrong: not an allowed account'],
+  ['share', 'the host’s agreed share'],
 ]);
 
 const columns: Column<GpuPool>[] = [
@@ -23,8 +24,11 @@ const columns: Column<GpuPool>[] = [
   { head: 'Pays', text: (p) => parties.get(p.party) ?? p.party },
 ];
 
+const unchecked = 'Unchecked: its owner has no allowed accounts, so nothing reports a stranger’s account.';
+
 /** MachinePools lists the pools in an ASIC's settings, the first choice first. */
-export const MachinePools = ({ pools }: { pools: GpuPool[] }) => <ListCard title="Pools" file="sluice-pools" columns={columns} rows={pools} />;
+export const MachinePools = ({ of }: { of: Gpu }) =>
+  <ListCard title="Pools" file="sluice-pools" columns={columns} rows={of.pools} note={of.accounts_unchecked ? unchecked : undefined} />;
 
 /** AdoptDevices shows what an adoption replaces before it asks. The id may be a range of devices. */
 export function AdoptDevices({ id }: { id: string }) {

@@ -8,6 +8,7 @@ import { Command } from './bits';
 import { ManageFiles } from './FilesDialog';
 import { Cancel, Extend, FetchFiles, Hold, Rebid, Release, Requeue, Resize } from './JobDialogs';
 import { Act } from './Layer';
+import { AllowAccounts } from './AllowAccounts';
 import { AdoptDevices } from './MachinePools';
 import { Drain, Fence, Reboot, ReleaseDevice, RemoveNode, Resume } from './NodeDialogs';
 import { DeleteService } from './ServiceDialogs';
@@ -32,6 +33,7 @@ const actions = new Map<string, Action>([
   ['remove-node', { label: 'Remove node…', Dialog: RemoveNode, danger: true }],
   ['release-device', { label: 'Release device…', Dialog: ReleaseDevice }],
   ['adopt-devices', { label: 'Adopt…', Dialog: AdoptDevices }],
+  ['allow-accounts', { label: 'Allow accounts…', Dialog: AllowAccounts }],
   ['delete-service', { label: 'Delete…', Dialog: DeleteService, danger: true }],
 ]);
 
