@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
@@ -56,7 +57,7 @@ func TestCustomersMachinesReturnFirstAndWaitAsCurtailed(t *testing.T) {
 	}
 }
 
-// A deep cut stops a spare machine, which then rests for its dwell. The host's machines are past theirs by then.
+// A deep cut stops a spare machine, which rests until the stops have settled. The host's machines are past their dwell by then.
 func TestNoMachineOfTheHostTakesTheRoomOfACustomersSpare(t *testing.T) {
 	h, own, hosted := sharedHall(t, 2, 14, "10MW/min")
 	h.start()
@@ -72,5 +73,73 @@ func TestNoMachineOfTheHostTakesTheRoomOfACustomersSpare(t *testing.T) {
 		return !t.Failed()
 	})
 	h.playFor(15 * time.Minute)
-	expect.Equal(t, "the customer's machines after the dwell", countAwake(hosted), 3)
+	expect.Equal(t, "the customer's machines afterwards", countAwake(hosted), 3)
+}
+
+// crowdedHall has 45 machines of 3 kW at work. The 21 of the customer fit under crowdedCap, and no further one does.
+func crowdedHall(t *testing.T) (h miningHall, own, hosted []*machine) {
+	h, own, hosted = sharedHall(t, 24, 21, "10MW/min")
+	h.start()
+	h.playFor(15 * time.Minute)
+	return h, own, hosted
+}
+
+const crowdedCap = 65_000
+
+// wantCapKept fails if the hall draws more than a cap at any time from now on.
+func (h miningHall) wantCapKept(watts float64) {
+	h.every(time.Second, func() bool {
+		var drawn float64
+		for _, m := range h.machines() {
+			drawn += 1000 * m.hourly().kWh
+		}
+		if drawn > watts {
+			h.t.Errorf("at %s: got %.0f W, want at most %.0f", h.now, drawn, watts)
+		}
+		return !h.t.Failed()
+	})
+}
+
+// The margin stops two of the customer's machines. Four late machines of the host stop two more.
+func TestTheMarginOfACurtailmentGoesBackToCustomers(t *testing.T) {
+	for _, c := range []struct {
+		stopTime               time.Duration
+		wantFirst, wantSettled int
+	}{
+		{stopTime: 0, wantFirst: 19, wantSettled: 21},
+		{stopTime: 15 * time.Second, wantFirst: 17, wantSettled: 21},
+		{stopTime: 90 * time.Second, wantFirst: 17, wantSettled: 21},
+		{stopTime: 24 * time.Hour, wantFirst: 17, wantSettled: 17},
+	} {
+		t.Run(c.stopTime.String(), func(t *testing.T) {
+			h, own, hosted := crowdedHall(t)
+			for _, m := range own[:4] {
+				m.firmware.stopTime = c.stopTime
+			}
+			before := h.starts()
+			h.orderCap("call", crowdedCap)
+			h.playFor(15 * time.Second)
+			h.wantCapKept(crowdedCap)
+			h.playFor(40 * time.Second)
+			expect.Equal(t, "the customer's machines while refusals may show", countAwake(hosted), c.wantFirst)
+			h.playFor(time.Minute)
+			expect.Equal(t, "the customer's machines after two minutes", countAwake(hosted), c.wantSettled)
+			h.playFor(25 * time.Minute)
+			expect.Equal(t, "starts", h.starts()-before, c.wantSettled-c.wantFirst)
+			expect.Equal(t, "the host's obedient machines", countAwake(own[4:]), 0)
+		})
+	}
+}
+
+func TestAResumedMachineOfTheHostLeavesTheMarginToCustomers(t *testing.T) {
+	h, own, hosted := crowdedHall(t)
+	h.order("repair", &config.Override{Reason: "a fan", Scope: &config.Scope{Device: own[0].device.ID}, Use: config.OverridePark})
+	h.playFor(time.Minute)
+	before := own[0].starts
+	h.orderCap("call", crowdedCap)
+	h.playFor(20 * time.Second)
+	h.order("repair", nil)
+	h.playFor(2 * time.Minute)
+	expect.Equal(t, "the starts of the host's machine", own[0].starts-before, 0)
+	expect.Equal(t, "the customer's machines", countAwake(hosted), len(hosted))
 }

@@ -1,6 +1,7 @@
 package faultsim
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -32,6 +33,10 @@ type firmware struct {
 	refusedLogins int
 	// overheated is how long the machine has hashed without cooling.
 	overheated time.Duration
+	// stopTime is how long the machine hashes on after an order to sleep. stoppingSince is 0 without such an order.
+	stopTime, stoppingSince time.Duration
+	// refused says that the machine has hashed on for too long. The driver reports that until it has seen it asleep.
+	refused bool
 }
 
 const (
@@ -89,13 +94,24 @@ func (m *machine) age() {
 }
 
 func (m *machine) sleep() {
-	if m.firmware != nil && !m.silent() && !m.firmware.locked {
-		m.firmware.asleep, m.firmware.stop = true, workload.Finding{}
+	f, now := m.firmware, m.n.w.now
+	if f == nil || m.silent() || f.locked {
+		return
 	}
+	if !f.asleep {
+		f.stoppingSince = cmp.Or(f.stoppingSince, now)
+		if now-f.stoppingSince < f.stopTime {
+			f.refused = f.refused || now-f.stoppingSince > refusesAfter
+			return
+		}
+	}
+	f.asleep, f.stop = true, workload.Finding{}
+	f.stoppingSince, f.refused = 0, false
 }
 
 // configure wakes a machine and writes its slots, unless it has those settings already.
 func (m *machine) configure(slots []workload.MineOrder) {
+	m.firmware.stoppingSince = 0
 	if f := m.firmware; f.asleep || !sameSlots(f.slots, slots) {
 		f.slots, f.asleep = slots, false
 		m.restart()

@@ -13,6 +13,9 @@ import (
 // The driver of network miners reports a silent machine as disobedient, and later as failing.
 const noAnswerAfter, failingAfter = time.Minute, 5 * time.Minute
 
+// The driver reports a machine that hashes on against its order as still awake, and later as refusing.
+const stillAwakeAfter, refusesAfter = 5 * time.Second, 20 * time.Second
+
 // supervise feeds a report to the agent's own rules, carries out their result, and returns the samples for the leader.
 func (n *node) supervise(report nodeReport) []workload.Sample {
 	for _, probe := range report.probes {
@@ -67,6 +70,13 @@ func (m *machine) asDriven() workload.Device {
 	d.Slots = m.readSlots()
 	if m.settings != (health.Refusals{}) {
 		d.PowerRange = m.settings.Range(workload.Device{PowerLimit: d.PowerLimit}, m.n.read().Wall)
+	}
+	switch f := m.firmware; {
+	case f == nil:
+	case f.refused:
+		d.Defies.Cause = workload.SleepRefused
+	case f.stoppingSince != 0 && now-f.stoppingSince > stillAwakeAfter:
+		d.Defies.Cause = workload.StillAwake
 	}
 	if !m.silent() {
 		m.answered = now

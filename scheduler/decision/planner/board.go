@@ -94,7 +94,7 @@ func composeAfter(last *Board, v *state.View, written *config.Set, now, wall wor
 
 	// 3. The queue, and the dwells that give way to it.
 	b.queue = newQueue(in, waiting, b.excluded, b.inventory)
-	b.dwell = newDwell(in, b.sites, b.excluded, b.inventory, b.queue)
+	b.dwell = newDwell(in, b.sites, b.excluded, b.headroom, b.queue)
 	p.Classes, b.Inventory.Devices = b.dwell.problemClasses(), b.dwell.placeDevices(last)
 
 	// 4. What each class could mine, which a job has to beat.

@@ -34,7 +34,7 @@ var writers = map[string][]string{
 	"layout":    {"newLayout", "layout.add", "layout.addGroups"},
 	"cohort":    {"layout.add", "layout.addGroups"},
 	"unit":      {"newLayout"},
-	"headroom":  {"newHeadroom", "headroom.lower", "headroom.keepSpare"},
+	"headroom":  {"newHeadroom", "headroom.lower", "headroom.keepSpare", "headroom.followStops"},
 	"paces":     {"newPaces"},
 	"queue":     {"newQueue", "queue.addGuarantees", "queue.ask", "queue.addClaims", "queue.applyFairShare", "queue.numberAccount"},
 	"kin":       {"newQueue", "lineup.kins", "queue.ask"},

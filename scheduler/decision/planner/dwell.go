@@ -18,6 +18,7 @@ type dwell struct {
 	sites     *sites
 	excluded  *excluded
 	inventory *inventory
+	headroom  *headroom
 	queue     *queue
 
 	locked    []bool  // by device: it keeps its dwell
@@ -68,7 +69,7 @@ func (dw *dwell) holds(i int) bool {
 	if dw.waitsForHosted(d) {
 		return true
 	}
-	if !dw.sites.dwells(d) || dw.endsForHosting(d) {
+	if !dw.sites.dwells(d) || dw.endsForHosting(d) || dw.headroom.releases(d) {
 		return false
 	}
 	at := slices.IndexFunc(c.options, func(o market.Option) bool { return o.ID == d.Assigned.Option })
@@ -119,8 +120,9 @@ func (s *sites) curtailedBy(d *state.Device) string {
 // let a job wait. Once the job has been answered, it holds again, but for jobs
 // that go before all bids, and for those that found no room and would have it
 // now. Where terms.lent is set, only the devices named there are freed.
-func newDwell(in *base, sites *sites, as *excluded, s *inventory, q *queue) *dwell {
-	dw := &dwell{base: in, sites: sites, excluded: as, inventory: s, queue: q, locked: make([]bool, len(s.units)),
+func newDwell(in *base, sites *sites, as *excluded, h *headroom, q *queue) *dwell {
+	s := h.inventory
+	dw := &dwell{base: in, sites: sites, excluded: as, inventory: s, headroom: h, queue: q, locked: make([]bool, len(s.units)),
 		lifted: make([]bool, len(s.classes)), roomy: make([]bool, len(q.kins)), hosts: map[workload.SiteName]bool{},
 		hostedDwells: map[siteCap]bool{}}
 	for ci := range s.classes {

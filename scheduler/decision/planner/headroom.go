@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // headroom is the power that each zone leaves to the decision. Its slices are indexed by zone.
@@ -13,14 +14,19 @@ type headroom struct {
 
 	capW   []int64 // A negative value means no cap.
 	spare  []int64 // This much was taken off capW; see spare.go.
+	late   []int64 // Miners draw this much although a cap has just stopped them.
 	idle   []int64 // This is the idle draw of all classes in the zone.
 	hosted []int64 // The zone's hosted machines would add this draw. It is nil without any.
+
+	unsettled map[workload.SiteName]bool // It is not known yet which miners of these sites obey a cap.
 }
 
 func newHeadroom(zs *zones, s *inventory) *headroom {
 	n := len(zs.list)
 	h := &headroom{zones: zs, inventory: s, capW: make([]int64, n), spare: make([]int64, n), idle: make([]int64, n)}
 	h.hosted = hostedWatts(zs, s)
+	h.late = make([]int64, n)
+	h.unsettled = map[workload.SiteName]bool{}
 	for z, draw := range s.account.byZone {
 		h.capW[z], h.idle[z] = zs.list[z].capW, draw.Resting
 		h.lower(z, undecided(draw))
@@ -37,7 +43,7 @@ func newHeadroom(zs *zones, s *inventory) *headroom {
 
 // withCaps returns a copy with other caps.
 func (h *headroom) withCaps(capW []int64) *headroom {
-	return &headroom{zones: h.zones, inventory: h.inventory, capW: capW, spare: h.spare, idle: h.idle}
+	return &headroom{zones: h.zones, inventory: h.inventory, capW: capW, spare: h.spare, late: h.late, idle: h.idle, unsettled: h.unsettled}
 }
 
 // problemZones lists the zones with these caps, at the prices of their tariffs.

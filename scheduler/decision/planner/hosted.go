@@ -266,24 +266,28 @@ type siteCap struct {
 	curtailment string
 }
 
-// parkedUnder returns the cap over a device, and reports whether the device rests for a cap.
+// parkedUnder returns the cap over a device, and reports whether the device rests for a cap or in a curtailment.
 func (s *sites) parkedUnder(d *state.Device) (siteCap, bool) {
-	if d.Assigned.Kind != workload.Parked || d.Reason.Code != workload.CodeCap {
+	if d.Assigned.Kind != workload.Parked {
 		return siteCap{}, false
 	}
-	return siteCap{d.Site, s.curtailedBy(d)}, true
+	curtailment := s.curtailedBy(d)
+	return siteCap{d.Site, curtailment}, curtailment != "" || d.Reason.Code == workload.CodeCap
 }
 
 func (dw *dwell) addHostedDwells(c *class) {
 	for _, i := range c.devices {
 		d := dw.inventory.states[i]
+		if d.Reason.Code != workload.CodeCap || dw.headroom.releases(d) {
+			continue
+		}
 		if limit, parked := dw.sites.parkedUnder(d); parked && dw.sites.dwells(d) {
 			dw.hostedDwells[limit] = true
 		}
 	}
 }
 
-// waitsForHosted reports whether one of the host's ASICs shares the dwell of a customer's machine that the same cap has
+// waitsForHosted reports whether one of the host's ASICs shares the dwell of a customer's machine that its cap has
 // parked. It would otherwise take the room that the customer's machine cannot use yet.
 func (dw *dwell) waitsForHosted(d *state.Device) bool {
 	if len(dw.hostedDwells) == 0 || d.Hosting != nil || d.Kind != workload.ASIC {

@@ -300,8 +300,8 @@ func (b *Board) whyFull(z int, by string, figures []workload.Figure) workload.Re
 	if limit := b.zones.list[z].capW; limit >= 0 && b.Problem.Zones[z].CapW == b.headroom.capW[z] {
 		figures = append(figures, workload.FigCapOf(b.zones.name(z)).Of(limit))
 	}
-	if b.headroom.spare[z] > 0 {
-		figures = append(figures, workload.FigKeptFreeForMinersThatMayNotObey.Of(b.headroom.spare[z]))
+	if margin := b.headroom.margin(z); margin > 0 {
+		figures = append(figures, workload.FigKeptFreeForMinersThatMayNotObey.Of(margin))
 	}
 	if by != "" {
 		figures = append(figures, workload.FigLoweredBy.Of(by))

@@ -109,7 +109,7 @@ func TestASpareMinerNamesTheCapThatStoppedIt(t *testing.T) {
 	w.hall(12)
 	w.set(curtail("9kW"))
 	w.run()
-	w.pass(time.Minute)
+	w.pass(30 * time.Second)
 	w.run()
 	w.wantUses(map[string]int{"BTC": 1, "parked": 11})
 	w.wantReason("parked", workload.CodeCap)

@@ -40,7 +40,8 @@ func (s *inventory) alike(sites *sites, i, j int) bool {
 // sameDwell compares two devices with the same order. Only a miner has a dwell, and a device that has left its mining.
 func sameDwell(a, b *state.Device) bool {
 	none := a.Assigned.Kind != workload.Mining && a.Left == ""
-	return a.Left == b.Left && (none || (a.Epoch == b.Epoch && a.AssignedAt == b.AssignedAt && a.SkipsDwell == b.SkipsDwell))
+	sameOrder := a.Epoch == b.Epoch && a.AssignedAt == b.AssignedAt && a.SkipsDwell == b.SkipsDwell
+	return a.Left == b.Left && (none || (sameOrder && restsForMargin(a) == restsForMargin(b)))
 }
 
 // findFirsts returns, for each device, the first of its run.

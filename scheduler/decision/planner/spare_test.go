@@ -2,6 +2,7 @@ package planner
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -69,22 +70,50 @@ func TestACallKeepsRoomForWhoGoesOn(t *testing.T) {
 	}
 }
 
-// What turns out not to be needed goes back to work after the dwell, and no sooner.
+// What turns out not to be needed goes back to work once refusals had a minute to show, and no sooner.
 func TestSparesGoBackToWork(t *testing.T) {
 	w := newWorld(t, netminers)
 	w.hall(40)
 	w.set(gridCall)
 	w.run()
-	w.pass(time.Minute)
+	w.pass(59 * time.Second)
 	w.run()
-	if got := w.uses()["BTC"]; got != 18 {
-		t.Errorf("%d mine after a minute", got)
-	}
-	w.pass(10 * time.Minute)
+	expect.Equal(t, "miners within the minute", w.uses()["BTC"], 18)
+	w.pass(time.Second)
 	w.run()
-	if got := w.uses()["BTC"]; got != 20 {
-		t.Errorf("%d mine after the dwell", got)
+	expect.Equal(t, "miners after the minute", w.uses()["BTC"], 20)
+}
+
+func TestSparesWaitForAStopThatNoNodeHasConfirmed(t *testing.T) {
+	w := newWorld(t, netminers)
+	w.hall(40)
+	w.set(gridCall)
+	w.run()
+	w.pass(2 * time.Minute)
+	ids := w.s.DeviceIDs()
+	at := slices.IndexFunc(ids, func(id workload.DeviceID) bool { return w.s.Devices.At(id).Assigned.Kind == workload.Parked })
+	d := w.s.Devices.At(ids[at])
+	d.Use.Kind = workload.Draining
+	w.s.Devices.Put(d.ID, d)
+	expect.Equal(t, "the machines in their dwell", w.composed().Problem.Classes[0].Resting, 22)
+}
+
+// A machine that works against orders takes the room of another, and gives it back.
+func TestAStopWithoutAMarginKeepsItsDwell(t *testing.T) {
+	w := newWorld(t, netminers)
+	w.hall(25)
+	w.set(gridCall)
+	w.run()
+	w.pass(2 * time.Minute)
+	ids := w.s.DeviceIDs()
+	at := slices.IndexFunc(ids, func(id workload.DeviceID) bool { return w.s.Devices.At(id).Assigned.Kind == workload.Parked })
+	for _, defies := range []workload.Defiance{{Cause: workload.StillAwake, Watts: 3000}, {}} {
+		w.judge(ids[at], func(d *workload.Device) { d.Defies = defies })
+		w.run()
+		w.pass(2 * time.Minute)
 	}
+	w.run()
+	expect.Equal(t, "miners within the dwell", w.uses()["BTC"], 19)
 }
 
 // What certainly stops needs no spare, nor does a call for less than ten miners.
