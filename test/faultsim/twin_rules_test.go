@@ -89,6 +89,30 @@ func TestASICsWorkForTheSpareInTheirSlots(t *testing.T) {
 	expect.Equal(t, "restarts", h.starts()-before, 0)
 }
 
+// A takeover without a restart writes no slots, so only an order brings such a machine to its backup pool.
+func TestAnASICWithoutTheBackupsSlotMovesAfterTwoMinutesAtAnyMargin(t *testing.T) {
+	for _, power := range []float64{0.02, 0.045, 0.064} {
+		t.Run(fmt.Sprint(power), func(t *testing.T) {
+			h := newMiningHall(t, 1, hallSpec{asics: stockASIC.times(2), power: power, spares: true})
+			h.write(siteWith("control: full, workerNames: keep"))
+			policy := h.store.Set()
+			for _, m := range h.asics.machines {
+				m.install("steer", "btc")
+				m.firmware.slots[0].Wallet = policy.Wallet(policy.Pool("btc").Wallet).Address
+			}
+			h.start()
+			h.playFor(15 * time.Minute)
+			m := h.asics.machines[0]
+			expect.Equal(t, "slots after the takeover", len(m.firmware.slots), 1)
+			h.pools["btc"].dead = true
+			moved := func() bool { return m.order() != nil && m.order().Pool == "btc-spare" }
+			if took := h.await("it takes the backup pool", 150*time.Second, moved); took < 2*time.Minute {
+				t.Errorf("got a move after %s, want none within 2 minutes", took)
+			}
+		})
+	}
+}
+
 func TestNoASICLeavesForAnotherDeadPool(t *testing.T) {
 	h := runningHall(t, twoASICs(true))
 	m := h.asics.machines[0]

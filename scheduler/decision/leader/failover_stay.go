@@ -11,7 +11,7 @@ import (
 )
 
 // A move, a sleep and a return for a pool each cost a start, and most outages are short. A device therefore keeps
-// its order until staying has cost as much as leaving and returning would.
+// its order for minOutage. Without a backup pool, it then stays until that has cost as much as leaving and returning would.
 
 const (
 	// minOutage is the least time without work after which a device leaves its pool for other work.
@@ -114,7 +114,7 @@ func (c *nodeCheck) checkStay(i int, a market.Avoid) {
 		return
 	}
 	after := c.afterLeaving(d, a)
-	if !ordered || restarts || c.leavingRepays(d, after, c.outageOf(d, a)) {
+	if !ordered || restarts || c.hasBackup(after) || c.leavingRepays(d, after, c.outageOf(d, a)) {
 		c.devices[i] = after
 	}
 }
@@ -154,8 +154,14 @@ func (c *nodeCheck) afterLeaving(d *state.Device, a market.Avoid) *state.Device 
 	return after
 }
 
-// leavingRepays reports whether an outage has cost a device two starts more than its next best use would have. One
-// start is enough for a spare pool, as the return from it must repay its own.
+// hasBackup reports whether a device that has left its pool can mine the same coin at another. No price may delay that
+// move: a thin margin would stretch the wait to hours, and a customer's machine does not work for the host's margin.
+func (c *nodeCheck) hasBackup(after *state.Device) bool {
+	options := c.view.Rate(c.view.Policy, after).Options(after.Pools(c.view.Policy))
+	return slices.ContainsFunc(options, func(o market.Option) bool { return o.Coin == after.Work.Coin })
+}
+
+// leavingRepays reports whether an outage has cost a device two starts more than another coin or rest would have.
 func (c *nodeCheck) leavingRepays(d, after *state.Device, outage time.Duration) bool {
 	rating := c.view.Rate(c.view.Policy, d)
 	warmup := rating.Warmup(d.Work.Coin, d.Work.Miner)
@@ -166,20 +172,15 @@ func (c *nodeCheck) leavingRepays(d, after *state.Device, outage time.Duration) 
 		return outage >= 2*warmup
 	}
 	rest := -c.values.energy(d, rating.Rest())
-	best, coin := rest, workload.CoinName("")
+	best := rest
 	for _, o := range options {
-		if net := c.values.money(d, o).Net(); net > best {
-			best, coin = net, o.Coin
-		}
-	}
-	if coin != d.Work.Coin {
-		start *= 2
+		best = max(best, c.values.money(d, o).Net())
 	}
 	if best == rest && remote(d) && outage < minOutageToSleep {
 		return false
 	}
 	draw, _ := rating.Booked()
-	return (best+c.values.energy(d, draw)).Over(outage.Milliseconds(), workload.Down) > start
+	return (best+c.values.energy(d, draw)).Over(outage.Milliseconds(), workload.Down) > 2*start
 }
 
 // endOutage ends an avoidance. A device that mines the same coin at another pool stays there unless its return repays.
