@@ -165,6 +165,7 @@ func displacedJobs(jobs []whatif.Displaced) (out []*sluicev1.DisplacedJob) {
 
 // preview decides with a change and without.
 func (o *operator) preview(ctx context.Context, v *state.View, c change.Change) (*sluicev1.PolicyPlan, error) {
+	c.Notes = slices.Concat(c.TuningNotes(v, identity.CallerFrom(ctx)), c.Notes)
 	p, notes, err := o.core.WhatIf.Preview(ctx, v, c)
 	if err != nil {
 		return nil, err
@@ -246,6 +247,7 @@ func (o *operator) applyChange(ctx context.Context, v *state.View, c change.Chan
 	c.Notes = slices.Concat(accountNotes(v, c), o.authorNotes(ctx, c, req.GetPrune()), c.Notes)
 	now, _ := o.clock(v)
 	m := &sluicev1.ApplyPolicyResponse{Changes: changeMessages(c.Diff), Notes: append(c.Notes, c.PriceNotes(v, identity.CallerFrom(ctx), o.core, now)...), Absent: c.Absent()}
+	m.Notes = append(c.TuningNotes(v, caller), m.Notes...)
 	m.Warnings = plausible.CheckChange(v.Policy, c.After)
 	o.warnOfTenants(ctx, v, c)
 	if v.Keeps(legacy.WholeRigs) && !whole && len(config.RigsIn(req.GetDocument())) > 0 {

@@ -21,9 +21,11 @@ func mineOrder(set *config.Set, o market.Option, hold state.Hold) *workload.Mine
 	if hold.Former != nil {
 		*order = order.At(*hold.Former)
 	}
-	order.PowerCap, order.Hashrate, order.Watts = o.Mode.PowerCap, o.Mode.Hashrate, o.Mode.Power
-	order.Clocks = workload.Clocks(o.Mode.Clocks)
-	order.Fan = int(o.Mode.Fan.Of(100, workload.Up))
+	order.Hashrate, order.Watts = o.Mode.Hashrate, o.Mode.Power
+	tuning := tuningOf(o.Mode)
+	order.PowerCap = tuning.PowerCap
+	order.Clocks = tuning.Clocks
+	order.Fan = tuning.Fan
 	if len(wallet.Miners) > 0 {
 		return order // The node compares the command with what was signed.
 	}

@@ -38,8 +38,7 @@ func (s *sites) hostedOption(c *class, current map[workload.OptionID]int64) (bes
 	}
 	var bestGross workload.Rate
 	for _, o := range c.options {
-		firstMode := o.Learned || o.ID == workload.OptionID(o.Coin)
-		if !firstMode || s.banOn(c.site, o.Coin) != "" {
+		if !o.IsFirstMode() || s.banOn(c.site, o.Coin) != "" {
 			continue
 		}
 		if o.Trial && c.kind == workload.GPU && o.ID != c.key.fails {

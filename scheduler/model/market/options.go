@@ -32,6 +32,10 @@ type Option struct {
 	listed nameplate // The catalogue is too slow to ask for each device.
 }
 
+// IsFirstMode reports whether the option has the profile's first mode for its algorithm, or needs none. A customer's machine
+// runs no other.
+func (o Option) IsFirstMode() bool { return o.Learned || o.ID == workload.OptionID(o.Coin) }
+
 // Sources says which figures of a device were measured. Rating.Origin names the source of the others.
 type Sources struct{ HashrateMeasured, WattsMeasured bool }
 
