@@ -124,7 +124,8 @@ func (h *payeeHall) answerIncidents() {
 			m.firmware.locked = false
 			m.device.Seat.MAC = h.macs[m]
 			m.n.describe(m.device)
-			h.enter(m, m.firmware.slots) // Its MAC and its accounts may now show that it needs no adoption.
+			h.consents[m] = h.consents[m] || h.listed[m] == "acme" // Its contract has a Pool.
+			h.enter(m, m.firmware.slots)                           // Its MAC and its accounts may now show that it needs no adoption.
 		case d.AwaitsAdoption():
 			h.adopt(m)
 		case len(h.incidentsOf(m, all)) > 0, len(m.firmware.slots) == 0:

@@ -123,10 +123,8 @@ func TestMachinesFailOverAfterACurtailment(t *testing.T) {
 func TestABlankMachineAmongCustomersGetsNoPools(t *testing.T) {
 	h := runningPayeeHall(t, 1, "full")
 	theirs, ours := h.deliver("acme", blank), h.deliver("", blank)
-	h.watch(settleTime)
-	all := h.leader.operator.Incidents(asAdmin)
-	expect.Equal(t, "its accounts and incidents", []any{accountsIn(theirs), h.incidentsOf(theirs, all)},
-		[]any{[]string(nil), []incident.Kind{incident.UnknownAccount}})
+	expect.Equal(t, "incidents", h.openedIncidents(time.Hour), []incident.Kind{incident.UnknownAccount, incident.UnknownAccount})
+	expect.Equal(t, "its accounts", accountsIn(theirs), nil)
 	h.setPools(theirs, poolsOf(theirs, "acme"))
 	h.adopt(ours)
 	h.watch(settleTime)

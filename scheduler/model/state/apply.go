@@ -254,7 +254,7 @@ func (s *State) applyPolicy(c PolicyChanged) Result {
 		s.FormerListings = s.formerListingsUnder(c.Documents)
 	}
 	s.Policy, s.Revision, s.PolicyBatch = s.underOrders(c.Documents).At(s.At), c.Revision, c.Batch
-	s.followPolicy(former)
+	s.followPolicy(former, true)
 	return Result{}
 }
 
@@ -262,12 +262,12 @@ func (s *State) applyPolicy(c PolicyChanged) Result {
 func (s *State) followSchedules() {
 	former := s.Policy
 	if s.Policy = former.At(s.At); s.Policy != former {
-		s.followPolicy(former)
+		s.followPolicy(former, false)
 	}
 }
 
-// followPolicy updates all that depends on the policy.
-func (s *State) followPolicy(former *config.Set) {
+// followPolicy updates all that depends on the policy. edited says that a person has changed it, and not a dated step.
+func (s *State) followPolicy(former *config.Set, edited bool) {
 	if s.Has(FeaturePolicyIndex) {
 		s.PolicyIndex = s.Index
 	}
@@ -275,7 +275,7 @@ func (s *State) followPolicy(former *config.Set) {
 	s.memo.sheets++ // rows are of others now
 	s.recordTerms()
 	s.refreshYields()
-	s.followPayees()
+	s.followPayees(edited)
 	s.followHosting()
 	s.followTenants(former)
 	s.followUsers()

@@ -2,7 +2,9 @@ package state
 
 import (
 	"testing"
+	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -128,4 +130,13 @@ func TestAPreviewNamesTheOwner(t *testing.T) {
 		[]string{`Sluice will replace the account "acme" with "me" on 1 machine of the customer acme`})
 	expect.Equal(t, "a blank machine", lines(clusterWithASIC(t, payeePolicy{owner: "bolt", mac: otherMAC}), payeePolicy{owner: "acme"}),
 		[]string{`Sluice will write the account "acme" into 1 machine of the customer acme without pools`})
+}
+
+func TestTheEndOfAContractAdoptsNothing(t *testing.T) {
+	tomorrow := config.DateOf(epochOfTests+24*workload.HourMillis, time.UTC)
+	c := clusterWithASIC(t, payeePolicy{owner: "acme", contract: ", schedule: [{from: " + string(tomorrow) + ", noMachines: true}]"}, "acme.1")
+	c.at += 25 * workload.HourMillis
+	c.do(Command{Noted: &DeedNoted{}})
+	d := c.s.Devices.Ref("n1/0")
+	expect.Equal(t, "its owner, and whether it awaits adoption", []any{d.Owner(), d.AwaitsAdoption()}, []any{workload.TenantName(""), true})
 }

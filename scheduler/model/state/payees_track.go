@@ -33,7 +33,7 @@ func (s *State) trackPayees(old, d *Device) {
 
 // withPayeesUnder returns, in no order, copies of the devices whose Payees a new policy changes. They have their new
 // owner too.
-func (s *State) withPayeesUnder(set *config.Set, former []Listing) (changed []Device) {
+func (s *State) withPayeesUnder(set *config.Set, former []Listing, edited bool) (changed []Device) {
 	var rule payeeRule
 	var owners *hosts
 	for _, d := range s.Devices.Refs() {
@@ -43,7 +43,7 @@ func (s *State) withPayeesUnder(set *config.Set, former []Listing) (changed []De
 		if owners == nil {
 			owners = newHosts(s.RulesOf(set))
 			rule = s.payeeRule(newAccounts(set, former), s.newHostingSites(owners))
-			rule.edited = true
+			rule.edited = edited
 			rule.strayMACs = sync.OnceValue(func() map[workload.TenantName]bool { return s.tenantsWithStrayMACs(set) })
 		}
 		next := *d
@@ -56,9 +56,9 @@ func (s *State) withPayeesUnder(set *config.Set, former []Listing) (changed []De
 }
 
 // followPayees compares all machines with the new policy. It must precede followHosting, in which a new owner would
-// count as nobody's decision.
-func (s *State) followPayees() {
-	for _, d := range s.withPayeesUnder(s.Policy, s.FormerListings) {
+// count as nobody's decision. A dated step has no preview of the accounts that it replaces, so it is no consent.
+func (s *State) followPayees(edited bool) {
+	for _, d := range s.withPayeesUnder(s.Policy, s.FormerListings, edited || !s.Has(FeatureAccountLists)) {
 		s.put(d)
 		s.touch(d.Node)
 	}
@@ -111,7 +111,7 @@ func (d Device) losses(set *config.Set) []mining.Replacement {
 // ReplacedByPolicy counts the accounts and backup pools that ASICs lose because of a new policy.
 func (s *State) ReplacedByPolicy(set *config.Set) mining.Replacements {
 	changed := map[workload.DeviceID]*Device{}
-	for _, d := range s.withPayeesUnder(set, s.formerListingsUnder(set)) {
+	for _, d := range s.withPayeesUnder(set, s.formerListingsUnder(set), true) {
 		changed[d.ID] = &d
 	}
 	replaced := mining.Replacements{}

@@ -112,6 +112,9 @@ func (l *list) explanation(d *state.Device, all workload.Conditions, c workload.
 	if c.Code == workload.FaultUndone && d.Payees != nil && d.Payees.Undone != nil {
 		return workload.RuleOf(workload.FaultPayout).Summary
 	}
+	if c.Code == workload.FaultPoolDown && d.Slots == workload.BlankSlots && d.AwaitsAdoption() {
+		return kindSummaries[UnknownAccount]
+	}
 	if cause, explained := all.CauseOf(c); explained {
 		return cause.Rule().Summary
 	}
