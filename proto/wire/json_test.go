@@ -23,7 +23,7 @@ func TestJSONForm(t *testing.T) {
 		want string
 	}{
 		{"nil", nil, `null`},
-		{"every field is there", &sluicev1.ListGpusResponse{}, `{"gpus":[],"currency":"","sites_adopting_by_default":[]}`},
+		{"every field is there", &sluicev1.ListGpusResponse{}, `{"gpus":[],"currency":"","sites_adopting_by_default":[],"unassigned_accounts":[]}`},
 		{"unset message is null", &sluicev1.SubmitJobResponse{Id: "7"}, `{"id":"7","log_index":0,"job":null,"jobs":0,"warnings":[],"whole_gpu":false,"pays_micro_per_hour":0,"time_limit_ms":0,"array_jobs":0}`},
 		{"64 bits are numbers", &sluicev1.WatchResponse{LogIndex: math.MaxUint64, MarketMs: math.MinInt64},
 			`{"log_index":18446744073709551615,"plan":0,"market_ms":-9223372036854775808,"resync":false,"jobs":[],"devices":[],"documents":[]}`},

@@ -189,7 +189,7 @@ func deviceSteps(v *state.View, d state.Device, wall workload.Instant) (steps []
 	if d.AwaitsAdoption() {
 		steps = append(steps, nextstep.AdoptDevices.On(string(d.ID)).Saying("if the policy has its owner right, let Sluice set its pools"))
 	}
-	if v.IsUnchecked(&d) {
+	if d.IsUnchecked() {
 		steps = append(steps, nextstep.Allow(d.Owner()).Saying("its owner has no allowed accounts, so nothing reports a stranger's"))
 	}
 	if v.Nodes.At(d.Node).Drained() {

@@ -10,12 +10,12 @@ import (
 )
 
 // addPools adds an ASIC's pools to its message, whose field Pool must be set.
-func addPools(v *state.View, g *sluicev1.Gpu, d *state.Device) {
+func addPools(g *sluicev1.Gpu, d *state.Device) {
 	g.AwaitsAdoption = d.AwaitsAdoption()
 	if d.Payees == nil {
 		return
 	}
-	g.AccountsUnchecked = v.IsUnchecked(d)
+	g.AccountsUnchecked = d.IsUnchecked()
 	active := d.SlotAt(g.Pool)
 	for i, slot := range d.Slots.List() {
 		payee := d.Payees.Slots[i]

@@ -82,7 +82,7 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 	g.Address, g.Mac, g.Place, g.Pool, g.BoardWatts = d.Seat.Address, d.Seat.MAC, d.Seat.Place, s.Pool, int64(s.Watts)
 	g.Verdict, g.Hot = string(f.Verdict(&d, s)), s.Hot || d.HasCondition(workload.FaultOverheated)
 	g.Owner = string(d.Owner())
-	addPools(f.View, g, &d)
+	addPools(g, &d)
 	g.Card = wire.CardToProto(d.Card)
 	g.Pool = cmp.Or(g.Pool, f.minersPool(&d, s))
 	for _, b := range f.o.core.Benchmarks(d.ID) {

@@ -95,6 +95,14 @@ func TestNetworkMiner(t *testing.T) {
 	if pools := c.cli().must("", "pool", "list"); !strings.Contains(pools, "somebody") || look().Report.Pools[0].User != "somebody.1" {
 		t.Fatalf("got %+v and the list\n%s\nwant the machine's own account in both", look(), pools)
 	}
+	if said := c.cli().must("", "device", "allow-accounts"); !strings.Contains(said, "allowed somebody for your machines") {
+		t.Errorf("got %q, want the account that the machine has", said)
+	}
+	poll(t, 60*time.Second, "the allowed account ends the incident, and stays", func() (bool, string) {
+		incidents := c.cli().must("", "incident", "list")
+		return !strings.Contains(incidents, "unknown-account") && look().Report.Pools[0].User == "somebody.1", incidents
+	})
+	c.cli().must("", "policy", "set", "Cluster/default", "accounts=[other]")
 	if said := c.cli().must("", "gpu", "adopt", "n1/0-0"); !strings.Contains(said, `"somebody" with "treasury" on 1 machine`) {
 		t.Errorf("got %q, want the account that the adoption replaces", said)
 	}

@@ -85,9 +85,7 @@ func containsAccount(list []string, account string) bool {
 }
 
 // IsUnchecked reports whether an ASIC belongs to a customer who has no allowed accounts.
-func (s *State) IsUnchecked(d *Device) bool {
-	return s.Has(FeatureAccountLists) && d.Payees != nil && !d.Payees.Checked
-}
+func (d *Device) IsUnchecked() bool { return d.Hosting != nil && d.Payees != nil && !d.Payees.Checked }
 
 // SlotAt returns the position of the first slot with a pool's address, or -1.
 func (d *Device) SlotAt(address string) int {
