@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -210,4 +211,31 @@ func TestAnUnadoptedMachineKeepsItsAccountWithoutServers(t *testing.T) {
 	m.restart()
 	h.playFor(time.Hour)
 	expect.Equal(t, "accounts, and whether it hashes", []any{accountsIn(m), m.hashes()}, []any{[]string{"bolt", "bolt"}, true})
+}
+
+func TestAnUpgradeWritesNoPoolsAndRaisesNoIncident(t *testing.T) {
+	for _, level := range []string{"watch", "power", "full"} {
+		h := newPayeeHall(t, 1, 3, level)
+		h.version = state.Version16
+		h.allowed = nil
+		own, hosted, unchecked := h.asics.machines[0], h.asics.machines[1], h.asics.machines[2]
+		h.owners[hosted], h.owners[unchecked] = "acme", "bolt"
+		h.list(hosted)
+		h.list(unchecked)
+		h.enter(hosted, poolsOf(hosted, "acme"))
+		h.enter(unchecked, poolsOf(unchecked, "bolt"))
+		h.start()
+		h.playFor(settleTime)
+		for _, m := range []*machine{own, hosted} {
+			h.enter(m, append(slices.Clone(m.firmware.slots), poolsOf(m, "factory")[1]))
+		}
+		h.playFor(settleTime)
+		starts := h.starts()
+		h.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion, Keep: true}})
+		expect.Equal(t, level+": incidents", h.openedIncidents(settleTime), nil)
+		hasFactory := func(m *machine) bool { return slices.Contains(accountsIn(m), "factory") }
+		expect.Equal(t, level+": restarts, and whether the unknown accounts stay", []any{h.starts(), hasFactory(own), hasFactory(hosted)}, []any{starts, true, true})
+		h.enter(hosted, poolsOf(hosted, "thief"))
+		expect.Equal(t, level+": incidents after a theft", h.openedIncidents(settleTime), []incident.Kind{incident.Payout})
+	}
 }
