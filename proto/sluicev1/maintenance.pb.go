@@ -407,6 +407,206 @@ func (x *ForgetDevicesResponse) GetIndex() uint64 {
 	return 0
 }
 
+type ReplaceBoardRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"` // the machine, which no longer answers
+	Board         string                 `protobuf:"bytes,2,opt,name=board,proto3" json:"board,omitempty"`   // the device under which the new board is listed, or its MAC
+	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	Because       string                 `protobuf:"bytes,4,opt,name=because,proto3" json:"because,omitempty"` // goes into the record
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplaceBoardRequest) Reset() {
+	*x = ReplaceBoardRequest{}
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceBoardRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceBoardRequest) ProtoMessage() {}
+
+func (x *ReplaceBoardRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceBoardRequest.ProtoReflect.Descriptor instead.
+func (*ReplaceBoardRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ReplaceBoardRequest) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *ReplaceBoardRequest) GetBoard() string {
+	if x != nil {
+		return x.Board
+	}
+	return ""
+}
+
+func (x *ReplaceBoardRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *ReplaceBoardRequest) GetBecause() string {
+	if x != nil {
+		return x.Because
+	}
+	return ""
+}
+
+type ReplaceBoardResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"` // the machine's id afterwards; it changes only if the board is on another node
+	Mac           string                 `protobuf:"bytes,2,opt,name=mac,proto3" json:"mac,omitempty"`
+	FormerMac     string                 `protobuf:"bytes,3,opt,name=former_mac,json=formerMac,proto3" json:"former_mac,omitempty"`
+	Owner         string                 `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`          // the tenant that owns the machine, if any
+	Connected     bool                   `protobuf:"varint,5,opt,name=connected,proto3" json:"connected,omitempty"` // the new board answers
+	Forgotten     []string               `protobuf:"bytes,6,rep,name=forgotten,proto3" json:"forgotten,omitempty"`  // the devices that leave the lists
+	Edited        []string               `protobuf:"bytes,7,rep,name=edited,proto3" json:"edited,omitempty"`        // the policy documents that change, as Kind/name
+	Notes         []string               `protobuf:"bytes,8,rep,name=notes,proto3" json:"notes,omitempty"`
+	NeedsApproval bool                   `protobuf:"varint,9,opt,name=needs_approval,json=needsApproval,proto3" json:"needs_approval,omitempty"` // the replacement waits until a second person has approved the edits
+	Proposal      string                 `protobuf:"bytes,10,opt,name=proposal,proto3" json:"proposal,omitempty"`                                // the number of that change; empty for a dry run
+	Unchanged     bool                   `protobuf:"varint,11,opt,name=unchanged,proto3" json:"unchanged,omitempty"`                             // the machine already has this board
+	Index         uint64                 `protobuf:"varint,12,opt,name=index,proto3" json:"index,omitempty"`                                     // log index; 0 for a dry run
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplaceBoardResponse) Reset() {
+	*x = ReplaceBoardResponse{}
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceBoardResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceBoardResponse) ProtoMessage() {}
+
+func (x *ReplaceBoardResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceBoardResponse.ProtoReflect.Descriptor instead.
+func (*ReplaceBoardResponse) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ReplaceBoardResponse) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *ReplaceBoardResponse) GetMac() string {
+	if x != nil {
+		return x.Mac
+	}
+	return ""
+}
+
+func (x *ReplaceBoardResponse) GetFormerMac() string {
+	if x != nil {
+		return x.FormerMac
+	}
+	return ""
+}
+
+func (x *ReplaceBoardResponse) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *ReplaceBoardResponse) GetConnected() bool {
+	if x != nil {
+		return x.Connected
+	}
+	return false
+}
+
+func (x *ReplaceBoardResponse) GetForgotten() []string {
+	if x != nil {
+		return x.Forgotten
+	}
+	return nil
+}
+
+func (x *ReplaceBoardResponse) GetEdited() []string {
+	if x != nil {
+		return x.Edited
+	}
+	return nil
+}
+
+func (x *ReplaceBoardResponse) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *ReplaceBoardResponse) GetNeedsApproval() bool {
+	if x != nil {
+		return x.NeedsApproval
+	}
+	return false
+}
+
+func (x *ReplaceBoardResponse) GetProposal() string {
+	if x != nil {
+		return x.Proposal
+	}
+	return ""
+}
+
+func (x *ReplaceBoardResponse) GetUnchanged() bool {
+	if x != nil {
+		return x.Unchanged
+	}
+	return false
+}
+
+func (x *ReplaceBoardResponse) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 type AdoptDevicesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Devices       []string               `protobuf:"bytes,1,rep,name=devices,proto3" json:"devices,omitempty"` // ids, or ranges such as n07/0-3,5
@@ -418,7 +618,7 @@ type AdoptDevicesRequest struct {
 
 func (x *AdoptDevicesRequest) Reset() {
 	*x = AdoptDevicesRequest{}
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[6]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -430,7 +630,7 @@ func (x *AdoptDevicesRequest) String() string {
 func (*AdoptDevicesRequest) ProtoMessage() {}
 
 func (x *AdoptDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[6]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -443,7 +643,7 @@ func (x *AdoptDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptDevicesRequest.ProtoReflect.Descriptor instead.
 func (*AdoptDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{6}
+	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AdoptDevicesRequest) GetDevices() []string {
@@ -478,7 +678,7 @@ type AdoptDevicesResponse struct {
 
 func (x *AdoptDevicesResponse) Reset() {
 	*x = AdoptDevicesResponse{}
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[7]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -490,7 +690,7 @@ func (x *AdoptDevicesResponse) String() string {
 func (*AdoptDevicesResponse) ProtoMessage() {}
 
 func (x *AdoptDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[7]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -503,7 +703,7 @@ func (x *AdoptDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptDevicesResponse.ProtoReflect.Descriptor instead.
 func (*AdoptDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AdoptDevicesResponse) GetDevices() []string {
@@ -547,7 +747,7 @@ type NodeMaintenance struct {
 
 func (x *NodeMaintenance) Reset() {
 	*x = NodeMaintenance{}
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[8]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -559,7 +759,7 @@ func (x *NodeMaintenance) String() string {
 func (*NodeMaintenance) ProtoMessage() {}
 
 func (x *NodeMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[8]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -572,7 +772,7 @@ func (x *NodeMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMaintenance.ProtoReflect.Descriptor instead.
 func (*NodeMaintenance) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NodeMaintenance) GetNode() string {
@@ -664,7 +864,7 @@ type DrainGroup struct {
 
 func (x *DrainGroup) Reset() {
 	*x = DrainGroup{}
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[9]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -676,7 +876,7 @@ func (x *DrainGroup) String() string {
 func (*DrainGroup) ProtoMessage() {}
 
 func (x *DrainGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[9]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -689,7 +889,7 @@ func (x *DrainGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainGroup.ProtoReflect.Descriptor instead.
 func (*DrainGroup) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DrainGroup) GetNodes() string {
@@ -725,7 +925,7 @@ type ServiceReport struct {
 
 func (x *ServiceReport) Reset() {
 	*x = ServiceReport{}
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[10]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -737,7 +937,7 @@ func (x *ServiceReport) String() string {
 func (*ServiceReport) ProtoMessage() {}
 
 func (x *ServiceReport) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[10]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -750,7 +950,7 @@ func (x *ServiceReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceReport.ProtoReflect.Descriptor instead.
 func (*ServiceReport) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ServiceReport) GetOrder() uint64 {
@@ -801,7 +1001,7 @@ type Vitals struct {
 
 func (x *Vitals) Reset() {
 	*x = Vitals{}
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[11]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -813,7 +1013,7 @@ func (x *Vitals) String() string {
 func (*Vitals) ProtoMessage() {}
 
 func (x *Vitals) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_maintenance_proto_msgTypes[11]
+	mi := &file_sluice_v1_maintenance_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -826,7 +1026,7 @@ func (x *Vitals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vitals.ProtoReflect.Descriptor instead.
 func (*Vitals) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_maintenance_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Vitals) GetCoreMhz() int64 {
@@ -991,7 +1191,27 @@ const file_sluice_v1_maintenance_proto_rawDesc = "" +
 	"request_id\x18\x03 \x01(\tR\trequestId\"G\n" +
 	"\x15ForgetDevicesResponse\x12\x18\n" +
 	"\adevices\x18\x01 \x03(\tR\adevices\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"g\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\"v\n" +
+	"\x13ReplaceBoardRequest\x12\x16\n" +
+	"\x06device\x18\x01 \x01(\tR\x06device\x12\x14\n" +
+	"\x05board\x18\x02 \x01(\tR\x05board\x12\x17\n" +
+	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x18\n" +
+	"\abecause\x18\x04 \x01(\tR\abecause\"\xd6\x02\n" +
+	"\x14ReplaceBoardResponse\x12\x16\n" +
+	"\x06device\x18\x01 \x01(\tR\x06device\x12\x10\n" +
+	"\x03mac\x18\x02 \x01(\tR\x03mac\x12\x1d\n" +
+	"\n" +
+	"former_mac\x18\x03 \x01(\tR\tformerMac\x12\x14\n" +
+	"\x05owner\x18\x04 \x01(\tR\x05owner\x12\x1c\n" +
+	"\tconnected\x18\x05 \x01(\bR\tconnected\x12\x1c\n" +
+	"\tforgotten\x18\x06 \x03(\tR\tforgotten\x12\x16\n" +
+	"\x06edited\x18\a \x03(\tR\x06edited\x12\x14\n" +
+	"\x05notes\x18\b \x03(\tR\x05notes\x12%\n" +
+	"\x0eneeds_approval\x18\t \x01(\bR\rneedsApproval\x12\x1a\n" +
+	"\bproposal\x18\n" +
+	" \x01(\tR\bproposal\x12\x1c\n" +
+	"\tunchanged\x18\v \x01(\bR\tunchanged\x12\x14\n" +
+	"\x05index\x18\f \x01(\x04R\x05index\"g\n" +
 	"\x13AdoptDevicesRequest\x12\x18\n" +
 	"\adevices\x18\x01 \x03(\tR\adevices\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x1d\n" +
@@ -1060,7 +1280,7 @@ func file_sluice_v1_maintenance_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_maintenance_proto_rawDescData
 }
 
-var file_sluice_v1_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_sluice_v1_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_sluice_v1_maintenance_proto_goTypes = []any{
 	(*DrainNodesRequest)(nil),     // 0: sluice.v1.DrainNodesRequest
 	(*DrainNodesResponse)(nil),    // 1: sluice.v1.DrainNodesResponse
@@ -1068,20 +1288,22 @@ var file_sluice_v1_maintenance_proto_goTypes = []any{
 	(*ResumeNodesResponse)(nil),   // 3: sluice.v1.ResumeNodesResponse
 	(*ForgetDevicesRequest)(nil),  // 4: sluice.v1.ForgetDevicesRequest
 	(*ForgetDevicesResponse)(nil), // 5: sluice.v1.ForgetDevicesResponse
-	(*AdoptDevicesRequest)(nil),   // 6: sluice.v1.AdoptDevicesRequest
-	(*AdoptDevicesResponse)(nil),  // 7: sluice.v1.AdoptDevicesResponse
-	(*NodeMaintenance)(nil),       // 8: sluice.v1.NodeMaintenance
-	(*DrainGroup)(nil),            // 9: sluice.v1.DrainGroup
-	(*ServiceReport)(nil),         // 10: sluice.v1.ServiceReport
-	(*Vitals)(nil),                // 11: sluice.v1.Vitals
+	(*ReplaceBoardRequest)(nil),   // 6: sluice.v1.ReplaceBoardRequest
+	(*ReplaceBoardResponse)(nil),  // 7: sluice.v1.ReplaceBoardResponse
+	(*AdoptDevicesRequest)(nil),   // 8: sluice.v1.AdoptDevicesRequest
+	(*AdoptDevicesResponse)(nil),  // 9: sluice.v1.AdoptDevicesResponse
+	(*NodeMaintenance)(nil),       // 10: sluice.v1.NodeMaintenance
+	(*DrainGroup)(nil),            // 11: sluice.v1.DrainGroup
+	(*ServiceReport)(nil),         // 12: sluice.v1.ServiceReport
+	(*Vitals)(nil),                // 13: sluice.v1.Vitals
 }
 var file_sluice_v1_maintenance_proto_depIdxs = []int32{
-	8, // 0: sluice.v1.DrainNodesResponse.nodes:type_name -> sluice.v1.NodeMaintenance
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	10, // 0: sluice.v1.DrainNodesResponse.nodes:type_name -> sluice.v1.NodeMaintenance
+	1,  // [1:1] is the sub-list for method output_type
+	1,  // [1:1] is the sub-list for method input_type
+	1,  // [1:1] is the sub-list for extension type_name
+	1,  // [1:1] is the sub-list for extension extendee
+	0,  // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_maintenance_proto_init() }
@@ -1096,7 +1318,7 @@ func file_sluice_v1_maintenance_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_maintenance_proto_rawDesc), len(file_sluice_v1_maintenance_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

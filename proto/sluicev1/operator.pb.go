@@ -15703,13 +15703,14 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rDocumentEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04what\x18\x03 \x01(\tR\x04what2\xfb9\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what2\xcc:\n" +
 	"\bOperator\x12;\n" +
 	"\tGetStatus\x12\x1b.sluice.v1.GetStatusRequest\x1a\x11.sluice.v1.Status\x12F\n" +
 	"\tListNodes\x12\x1b.sluice.v1.ListNodesRequest\x1a\x1c.sluice.v1.ListNodesResponse\x12C\n" +
 	"\bListGpus\x12\x1a.sluice.v1.ListGpusRequest\x1a\x1b.sluice.v1.ListGpusResponse\x12B\n" +
 	"\aGpuLogs\x12\x19.sluice.v1.GpuLogsRequest\x1a\x1a.sluice.v1.GpuLogsResponse0\x01\x12L\n" +
-	"\vTendDevices\x12\x1d.sluice.v1.TendDevicesRequest\x1a\x1e.sluice.v1.TendDevicesResponse\x12F\n" +
+	"\vTendDevices\x12\x1d.sluice.v1.TendDevicesRequest\x1a\x1e.sluice.v1.TendDevicesResponse\x12O\n" +
+	"\fReplaceBoard\x12\x1e.sluice.v1.ReplaceBoardRequest\x1a\x1f.sluice.v1.ReplaceBoardResponse\x12F\n" +
 	"\tSubmitJob\x12\x1b.sluice.v1.SubmitJobRequest\x1a\x1c.sluice.v1.SubmitJobResponse\x12C\n" +
 	"\bListJobs\x12\x1a.sluice.v1.ListJobsRequest\x1a\x1b.sluice.v1.ListJobsResponse\x122\n" +
 	"\x06GetJob\x12\x18.sluice.v1.GetJobRequest\x1a\x0e.sluice.v1.Job\x128\n" +
@@ -16017,128 +16018,130 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	(*CoinAmount)(nil),                // 173: sluice.v1.CoinAmount
 	(*User)(nil),                      // 174: sluice.v1.User
 	(*TendDevicesRequest)(nil),        // 175: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),          // 176: sluice.v1.SignalJobRequest
-	(*ListJobFilesRequest)(nil),       // 177: sluice.v1.ListJobFilesRequest
-	(*DeleteJobFilesRequest)(nil),     // 178: sluice.v1.DeleteJobFilesRequest
-	(*GetDiskUsageRequest)(nil),       // 179: sluice.v1.GetDiskUsageRequest
-	(*SaveDataSetRequest)(nil),        // 180: sluice.v1.SaveDataSetRequest
-	(*Visit)(nil),                     // 181: sluice.v1.Visit
-	(*ReadJobFilesRequest)(nil),       // 182: sluice.v1.ReadJobFilesRequest
-	(*ListServicesRequest)(nil),       // 183: sluice.v1.ListServicesRequest
-	(*GetServiceRequest)(nil),         // 184: sluice.v1.GetServiceRequest
-	(*ListEndpointsRequest)(nil),      // 185: sluice.v1.ListEndpointsRequest
-	(*GetObligationsRequest)(nil),     // 186: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),    // 187: sluice.v1.ComparePoliciesRequest
-	(*GetAnswerProgressRequest)(nil),  // 188: sluice.v1.GetAnswerProgressRequest
-	(*GetPlanAheadRequest)(nil),       // 189: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),           // 190: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),          // 191: sluice.v1.PriceRentRequest
-	(*GetTrendRequest)(nil),           // 192: sluice.v1.GetTrendRequest
-	(*PastRequest)(nil),               // 193: sluice.v1.PastRequest
-	(*GetBooksRequest)(nil),           // 194: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),         // 195: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),         // 196: sluice.v1.CloseMonthRequest
-	(*ReviewMonthRequest)(nil),        // 197: sluice.v1.ReviewMonthRequest
-	(*ImportPaymentsRequest)(nil),     // 198: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),       // 199: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),        // 200: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),         // 201: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),            // 202: sluice.v1.RepriceRequest
-	(*ListStatementsRequest)(nil),     // 203: sluice.v1.ListStatementsRequest
-	(*GiveCreditRequest)(nil),         // 204: sluice.v1.GiveCreditRequest
-	(*GetBridgeRequest)(nil),          // 205: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),     // 206: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),        // 207: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),         // 208: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),        // 209: sluice.v1.RevokeTokenRequest
-	(*ListUsersRequest)(nil),          // 210: sluice.v1.ListUsersRequest
-	(*GetUserRequest)(nil),            // 211: sluice.v1.GetUserRequest
-	(*RemoveUserRequest)(nil),         // 212: sluice.v1.RemoveUserRequest
-	(*SetSecretRequest)(nil),          // 213: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),        // 214: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),       // 215: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),      // 216: sluice.v1.RotateSecretsRequest
-	(*ListReceiversRequest)(nil),      // 217: sluice.v1.ListReceiversRequest
-	(*SetReceiverRequest)(nil),        // 218: sluice.v1.SetReceiverRequest
-	(*DeleteReceiverRequest)(nil),     // 219: sluice.v1.DeleteReceiverRequest
-	(*TestReceiverRequest)(nil),       // 220: sluice.v1.TestReceiverRequest
-	(*FindTelegramChatsRequest)(nil),  // 221: sluice.v1.FindTelegramChatsRequest
-	(*RemoveTenantRequest)(nil),       // 222: sluice.v1.RemoveTenantRequest
-	(*ListIncidentsRequest)(nil),      // 223: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),       // 224: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),       // 225: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),          // 226: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),       // 227: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),        // 228: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),          // 229: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),           // 230: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),        // 231: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),         // 232: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),        // 233: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),           // 234: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),          // 235: sluice.v1.GetCallerRequest
-	(*ListLegacyRequest)(nil),         // 236: sluice.v1.ListLegacyRequest
-	(*TendDevicesResponse)(nil),       // 237: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),         // 238: sluice.v1.SignalJobResponse
-	(*FileList)(nil),                  // 239: sluice.v1.FileList
-	(*GetDiskUsageResponse)(nil),      // 240: sluice.v1.GetDiskUsageResponse
-	(*SaveDataSetResponse)(nil),       // 241: sluice.v1.SaveDataSetResponse
-	(*VisitReply)(nil),                // 242: sluice.v1.VisitReply
-	(*ReadJobFilesResponse)(nil),      // 243: sluice.v1.ReadJobFilesResponse
-	(*ApplyServiceResponse)(nil),      // 244: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),      // 245: sluice.v1.ListServicesResponse
-	(*Service)(nil),                   // 246: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),     // 247: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),               // 248: sluice.v1.Obligations
-	(*PolicyComparison)(nil),          // 249: sluice.v1.PolicyComparison
-	(*AnswerProgress)(nil),            // 250: sluice.v1.AnswerProgress
-	(*PlanAhead)(nil),                 // 251: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                  // 252: sluice.v1.JobPrice
-	(*RentPrices)(nil),                // 253: sluice.v1.RentPrices
-	(*Trend)(nil),                     // 254: sluice.v1.Trend
-	(*PlaceTrend)(nil),                // 255: sluice.v1.PlaceTrend
-	(*Dip)(nil),                       // 256: sluice.v1.Dip
-	(*PastIncidents)(nil),             // 257: sluice.v1.PastIncidents
-	(*Books)(nil),                     // 258: sluice.v1.Books
-	(*ListMonthsResponse)(nil),        // 259: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                     // 260: sluice.v1.Month
-	(*MonthReview)(nil),               // 261: sluice.v1.MonthReview
-	(*ImportPaymentsResponse)(nil),    // 262: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),      // 263: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),       // 264: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),             // 265: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),           // 266: sluice.v1.RepriceResponse
-	(*ListStatementsResponse)(nil),    // 267: sluice.v1.ListStatementsResponse
-	(*GiveCreditResponse)(nil),        // 268: sluice.v1.GiveCreditResponse
-	(*Bridge)(nil),                    // 269: sluice.v1.Bridge
-	(*TenantCosts)(nil),               // 270: sluice.v1.TenantCosts
-	(*BooksFile)(nil),                 // 271: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),        // 272: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),       // 273: sluice.v1.RevokeTokenResponse
-	(*ListUsersResponse)(nil),         // 274: sluice.v1.ListUsersResponse
-	(*UserDetails)(nil),               // 275: sluice.v1.UserDetails
-	(*UserRemoval)(nil),               // 276: sluice.v1.UserRemoval
-	(*Secret)(nil),                    // 277: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),       // 278: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),     // 279: sluice.v1.RotateSecretsResponse
-	(*ListReceiversResponse)(nil),     // 280: sluice.v1.ListReceiversResponse
-	(*Receiver)(nil),                  // 281: sluice.v1.Receiver
-	(*TestReceiverResponse)(nil),      // 282: sluice.v1.TestReceiverResponse
-	(*FindTelegramChatsResponse)(nil), // 283: sluice.v1.FindTelegramChatsResponse
-	(*TenantRemoval)(nil),             // 284: sluice.v1.TenantRemoval
-	(*ListIncidentsResponse)(nil),     // 285: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                  // 286: sluice.v1.Incident
-	(*ListAuditResponse)(nil),         // 287: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),                 // 288: sluice.v1.AuditHead
-	(*AuditVerification)(nil),         // 289: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),         // 290: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                     // 291: sluice.v1.Proof
-	(*Quarters)(nil),                  // 292: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),        // 293: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),       // 294: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),          // 295: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                    // 296: sluice.v1.Caller
-	(*ListLegacyResponse)(nil),        // 297: sluice.v1.ListLegacyResponse
+	(*ReplaceBoardRequest)(nil),       // 176: sluice.v1.ReplaceBoardRequest
+	(*SignalJobRequest)(nil),          // 177: sluice.v1.SignalJobRequest
+	(*ListJobFilesRequest)(nil),       // 178: sluice.v1.ListJobFilesRequest
+	(*DeleteJobFilesRequest)(nil),     // 179: sluice.v1.DeleteJobFilesRequest
+	(*GetDiskUsageRequest)(nil),       // 180: sluice.v1.GetDiskUsageRequest
+	(*SaveDataSetRequest)(nil),        // 181: sluice.v1.SaveDataSetRequest
+	(*Visit)(nil),                     // 182: sluice.v1.Visit
+	(*ReadJobFilesRequest)(nil),       // 183: sluice.v1.ReadJobFilesRequest
+	(*ListServicesRequest)(nil),       // 184: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),         // 185: sluice.v1.GetServiceRequest
+	(*ListEndpointsRequest)(nil),      // 186: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),     // 187: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),    // 188: sluice.v1.ComparePoliciesRequest
+	(*GetAnswerProgressRequest)(nil),  // 189: sluice.v1.GetAnswerProgressRequest
+	(*GetPlanAheadRequest)(nil),       // 190: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),           // 191: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),          // 192: sluice.v1.PriceRentRequest
+	(*GetTrendRequest)(nil),           // 193: sluice.v1.GetTrendRequest
+	(*PastRequest)(nil),               // 194: sluice.v1.PastRequest
+	(*GetBooksRequest)(nil),           // 195: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),         // 196: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),         // 197: sluice.v1.CloseMonthRequest
+	(*ReviewMonthRequest)(nil),        // 198: sluice.v1.ReviewMonthRequest
+	(*ImportPaymentsRequest)(nil),     // 199: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),       // 200: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),        // 201: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),         // 202: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),            // 203: sluice.v1.RepriceRequest
+	(*ListStatementsRequest)(nil),     // 204: sluice.v1.ListStatementsRequest
+	(*GiveCreditRequest)(nil),         // 205: sluice.v1.GiveCreditRequest
+	(*GetBridgeRequest)(nil),          // 206: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),     // 207: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),        // 208: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),         // 209: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),        // 210: sluice.v1.RevokeTokenRequest
+	(*ListUsersRequest)(nil),          // 211: sluice.v1.ListUsersRequest
+	(*GetUserRequest)(nil),            // 212: sluice.v1.GetUserRequest
+	(*RemoveUserRequest)(nil),         // 213: sluice.v1.RemoveUserRequest
+	(*SetSecretRequest)(nil),          // 214: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),        // 215: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),       // 216: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),      // 217: sluice.v1.RotateSecretsRequest
+	(*ListReceiversRequest)(nil),      // 218: sluice.v1.ListReceiversRequest
+	(*SetReceiverRequest)(nil),        // 219: sluice.v1.SetReceiverRequest
+	(*DeleteReceiverRequest)(nil),     // 220: sluice.v1.DeleteReceiverRequest
+	(*TestReceiverRequest)(nil),       // 221: sluice.v1.TestReceiverRequest
+	(*FindTelegramChatsRequest)(nil),  // 222: sluice.v1.FindTelegramChatsRequest
+	(*RemoveTenantRequest)(nil),       // 223: sluice.v1.RemoveTenantRequest
+	(*ListIncidentsRequest)(nil),      // 224: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),       // 225: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),       // 226: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),          // 227: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),       // 228: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),        // 229: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),          // 230: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),           // 231: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),        // 232: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),         // 233: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),        // 234: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),           // 235: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),          // 236: sluice.v1.GetCallerRequest
+	(*ListLegacyRequest)(nil),         // 237: sluice.v1.ListLegacyRequest
+	(*TendDevicesResponse)(nil),       // 238: sluice.v1.TendDevicesResponse
+	(*ReplaceBoardResponse)(nil),      // 239: sluice.v1.ReplaceBoardResponse
+	(*SignalJobResponse)(nil),         // 240: sluice.v1.SignalJobResponse
+	(*FileList)(nil),                  // 241: sluice.v1.FileList
+	(*GetDiskUsageResponse)(nil),      // 242: sluice.v1.GetDiskUsageResponse
+	(*SaveDataSetResponse)(nil),       // 243: sluice.v1.SaveDataSetResponse
+	(*VisitReply)(nil),                // 244: sluice.v1.VisitReply
+	(*ReadJobFilesResponse)(nil),      // 245: sluice.v1.ReadJobFilesResponse
+	(*ApplyServiceResponse)(nil),      // 246: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),      // 247: sluice.v1.ListServicesResponse
+	(*Service)(nil),                   // 248: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),     // 249: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),               // 250: sluice.v1.Obligations
+	(*PolicyComparison)(nil),          // 251: sluice.v1.PolicyComparison
+	(*AnswerProgress)(nil),            // 252: sluice.v1.AnswerProgress
+	(*PlanAhead)(nil),                 // 253: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                  // 254: sluice.v1.JobPrice
+	(*RentPrices)(nil),                // 255: sluice.v1.RentPrices
+	(*Trend)(nil),                     // 256: sluice.v1.Trend
+	(*PlaceTrend)(nil),                // 257: sluice.v1.PlaceTrend
+	(*Dip)(nil),                       // 258: sluice.v1.Dip
+	(*PastIncidents)(nil),             // 259: sluice.v1.PastIncidents
+	(*Books)(nil),                     // 260: sluice.v1.Books
+	(*ListMonthsResponse)(nil),        // 261: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                     // 262: sluice.v1.Month
+	(*MonthReview)(nil),               // 263: sluice.v1.MonthReview
+	(*ImportPaymentsResponse)(nil),    // 264: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),      // 265: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),       // 266: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),             // 267: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),           // 268: sluice.v1.RepriceResponse
+	(*ListStatementsResponse)(nil),    // 269: sluice.v1.ListStatementsResponse
+	(*GiveCreditResponse)(nil),        // 270: sluice.v1.GiveCreditResponse
+	(*Bridge)(nil),                    // 271: sluice.v1.Bridge
+	(*TenantCosts)(nil),               // 272: sluice.v1.TenantCosts
+	(*BooksFile)(nil),                 // 273: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),        // 274: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),       // 275: sluice.v1.RevokeTokenResponse
+	(*ListUsersResponse)(nil),         // 276: sluice.v1.ListUsersResponse
+	(*UserDetails)(nil),               // 277: sluice.v1.UserDetails
+	(*UserRemoval)(nil),               // 278: sluice.v1.UserRemoval
+	(*Secret)(nil),                    // 279: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),       // 280: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),     // 281: sluice.v1.RotateSecretsResponse
+	(*ListReceiversResponse)(nil),     // 282: sluice.v1.ListReceiversResponse
+	(*Receiver)(nil),                  // 283: sluice.v1.Receiver
+	(*TestReceiverResponse)(nil),      // 284: sluice.v1.TestReceiverResponse
+	(*FindTelegramChatsResponse)(nil), // 285: sluice.v1.FindTelegramChatsResponse
+	(*TenantRemoval)(nil),             // 286: sluice.v1.TenantRemoval
+	(*ListIncidentsResponse)(nil),     // 287: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                  // 288: sluice.v1.Incident
+	(*ListAuditResponse)(nil),         // 289: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),                 // 290: sluice.v1.AuditHead
+	(*AuditVerification)(nil),         // 291: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),         // 292: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                     // 293: sluice.v1.Proof
+	(*Quarters)(nil),                  // 294: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),        // 295: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),       // 296: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),          // 297: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                    // 298: sluice.v1.Caller
+	(*ListLegacyResponse)(nil),        // 299: sluice.v1.ListLegacyResponse
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -16313,211 +16316,213 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	43,  // 169: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
 	79,  // 170: sluice.v1.Operator.GpuLogs:input_type -> sluice.v1.GpuLogsRequest
 	175, // 171: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	50,  // 172: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	52,  // 173: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	54,  // 174: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	55,  // 175: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	56,  // 176: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	57,  // 177: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	58,  // 178: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	59,  // 179: sluice.v1.Operator.PreviewStops:input_type -> sluice.v1.PreviewStopsRequest
-	65,  // 180: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	60,  // 181: sluice.v1.Operator.ChangeJobs:input_type -> sluice.v1.ChangeJobsRequest
-	76,  // 182: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	176, // 183: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	177, // 184: sluice.v1.Operator.ListJobFiles:input_type -> sluice.v1.ListJobFilesRequest
-	178, // 185: sluice.v1.Operator.DeleteJobFiles:input_type -> sluice.v1.DeleteJobFilesRequest
-	179, // 186: sluice.v1.Operator.GetDiskUsage:input_type -> sluice.v1.GetDiskUsageRequest
-	180, // 187: sluice.v1.Operator.SaveDataSet:input_type -> sluice.v1.SaveDataSetRequest
-	181, // 188: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	182, // 189: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
-	181, // 190: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
-	164, // 191: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	165, // 192: sluice.v1.Operator.ScaleService:input_type -> sluice.v1.ScaleServiceRequest
-	183, // 193: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	184, // 194: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	166, // 195: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	185, // 196: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	81,  // 197: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	85,  // 198: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	34,  // 199: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	27,  // 200: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	30,  // 201: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	87,  // 202: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	99,  // 203: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	186, // 204: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	187, // 205: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	188, // 206: sluice.v1.Operator.GetAnswerProgress:input_type -> sluice.v1.GetAnswerProgressRequest
-	189, // 207: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	190, // 208: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	191, // 209: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	100, // 210: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	103, // 211: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	105, // 212: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	112, // 213: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	117, // 214: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	121, // 215: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	192, // 216: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
-	193, // 217: sluice.v1.Operator.GetPlaceTrend:input_type -> sluice.v1.PastRequest
-	193, // 218: sluice.v1.Operator.ExplainDip:input_type -> sluice.v1.PastRequest
-	193, // 219: sluice.v1.Operator.ListPastIncidents:input_type -> sluice.v1.PastRequest
-	127, // 220: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	194, // 221: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	195, // 222: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	196, // 223: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	197, // 224: sluice.v1.Operator.ReviewMonth:input_type -> sluice.v1.ReviewMonthRequest
-	198, // 225: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	199, // 226: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	200, // 227: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	201, // 228: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	202, // 229: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	203, // 230: sluice.v1.Operator.ListStatements:input_type -> sluice.v1.ListStatementsRequest
-	204, // 231: sluice.v1.Operator.GiveCredit:input_type -> sluice.v1.GiveCreditRequest
-	205, // 232: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	206, // 233: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	207, // 234: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	134, // 235: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	139, // 236: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	96,  // 237: sluice.v1.Operator.CheckPool:input_type -> sluice.v1.CheckPoolRequest
-	19,  // 238: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	22,  // 239: sluice.v1.Operator.ListCoins:input_type -> sluice.v1.ListCoinsRequest
-	141, // 240: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	208, // 241: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	209, // 242: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	210, // 243: sluice.v1.Operator.ListUsers:input_type -> sluice.v1.ListUsersRequest
-	211, // 244: sluice.v1.Operator.GetUser:input_type -> sluice.v1.GetUserRequest
-	212, // 245: sluice.v1.Operator.RemoveUser:input_type -> sluice.v1.RemoveUserRequest
-	213, // 246: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	214, // 247: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	215, // 248: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	216, // 249: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	217, // 250: sluice.v1.Operator.ListReceivers:input_type -> sluice.v1.ListReceiversRequest
-	218, // 251: sluice.v1.Operator.SetReceiver:input_type -> sluice.v1.SetReceiverRequest
-	219, // 252: sluice.v1.Operator.DeleteReceiver:input_type -> sluice.v1.DeleteReceiverRequest
-	220, // 253: sluice.v1.Operator.TestReceiver:input_type -> sluice.v1.TestReceiverRequest
-	221, // 254: sluice.v1.Operator.FindTelegramChats:input_type -> sluice.v1.FindTelegramChatsRequest
-	222, // 255: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	223, // 256: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	224, // 257: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	225, // 258: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	226, // 259: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	227, // 260: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	228, // 261: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	229, // 262: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	230, // 263: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	231, // 264: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	232, // 265: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	233, // 266: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	234, // 267: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	235, // 268: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	236, // 269: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	143, // 270: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 271: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	39,  // 272: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	44,  // 273: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	80,  // 274: sluice.v1.Operator.GpuLogs:output_type -> sluice.v1.GpuLogsResponse
-	237, // 275: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	51,  // 276: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	53,  // 277: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	68,  // 278: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	68,  // 279: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	68,  // 280: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	68,  // 281: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	68,  // 282: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	172, // 283: sluice.v1.Operator.PreviewStops:output_type -> sluice.v1.StopPreview
-	68,  // 284: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	62,  // 285: sluice.v1.Operator.ChangeJobs:output_type -> sluice.v1.ChangeJobsResponse
-	77,  // 286: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	238, // 287: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	239, // 288: sluice.v1.Operator.ListJobFiles:output_type -> sluice.v1.FileList
-	239, // 289: sluice.v1.Operator.DeleteJobFiles:output_type -> sluice.v1.FileList
-	240, // 290: sluice.v1.Operator.GetDiskUsage:output_type -> sluice.v1.GetDiskUsageResponse
-	241, // 291: sluice.v1.Operator.SaveDataSet:output_type -> sluice.v1.SaveDataSetResponse
-	242, // 292: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	243, // 293: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
-	242, // 294: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
-	244, // 295: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	244, // 296: sluice.v1.Operator.ScaleService:output_type -> sluice.v1.ApplyServiceResponse
-	245, // 297: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	246, // 298: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	246, // 299: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	247, // 300: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	82,  // 301: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	86,  // 302: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	35,  // 303: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	29,  // 304: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	31,  // 305: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	88,  // 306: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	107, // 307: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	248, // 308: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	249, // 309: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	250, // 310: sluice.v1.Operator.GetAnswerProgress:output_type -> sluice.v1.AnswerProgress
-	251, // 311: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	252, // 312: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	253, // 313: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	101, // 314: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	104, // 315: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	101, // 316: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	113, // 317: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	118, // 318: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	122, // 319: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	254, // 320: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
-	255, // 321: sluice.v1.Operator.GetPlaceTrend:output_type -> sluice.v1.PlaceTrend
-	256, // 322: sluice.v1.Operator.ExplainDip:output_type -> sluice.v1.Dip
-	257, // 323: sluice.v1.Operator.ListPastIncidents:output_type -> sluice.v1.PastIncidents
-	128, // 324: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	258, // 325: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	259, // 326: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	260, // 327: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	261, // 328: sluice.v1.Operator.ReviewMonth:output_type -> sluice.v1.MonthReview
-	262, // 329: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	263, // 330: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	264, // 331: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	265, // 332: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	266, // 333: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	267, // 334: sluice.v1.Operator.ListStatements:output_type -> sluice.v1.ListStatementsResponse
-	268, // 335: sluice.v1.Operator.GiveCredit:output_type -> sluice.v1.GiveCreditResponse
-	269, // 336: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	270, // 337: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	271, // 338: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	135, // 339: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	140, // 340: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	97,  // 341: sluice.v1.Operator.CheckPool:output_type -> sluice.v1.CheckPoolResponse
-	20,  // 342: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	23,  // 343: sluice.v1.Operator.ListCoins:output_type -> sluice.v1.ListCoinsResponse
-	142, // 344: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	272, // 345: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	273, // 346: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	274, // 347: sluice.v1.Operator.ListUsers:output_type -> sluice.v1.ListUsersResponse
-	275, // 348: sluice.v1.Operator.GetUser:output_type -> sluice.v1.UserDetails
-	276, // 349: sluice.v1.Operator.RemoveUser:output_type -> sluice.v1.UserRemoval
-	277, // 350: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	278, // 351: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	277, // 352: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	279, // 353: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	280, // 354: sluice.v1.Operator.ListReceivers:output_type -> sluice.v1.ListReceiversResponse
-	281, // 355: sluice.v1.Operator.SetReceiver:output_type -> sluice.v1.Receiver
-	281, // 356: sluice.v1.Operator.DeleteReceiver:output_type -> sluice.v1.Receiver
-	282, // 357: sluice.v1.Operator.TestReceiver:output_type -> sluice.v1.TestReceiverResponse
-	283, // 358: sluice.v1.Operator.FindTelegramChats:output_type -> sluice.v1.FindTelegramChatsResponse
-	284, // 359: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	285, // 360: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	286, // 361: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	286, // 362: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	287, // 363: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	288, // 364: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	289, // 365: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	290, // 366: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	291, // 367: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	292, // 368: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	293, // 369: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	294, // 370: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	295, // 371: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	296, // 372: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	297, // 373: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	144, // 374: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	271, // [271:375] is the sub-list for method output_type
-	167, // [167:271] is the sub-list for method input_type
+	176, // 172: sluice.v1.Operator.ReplaceBoard:input_type -> sluice.v1.ReplaceBoardRequest
+	50,  // 173: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	52,  // 174: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	54,  // 175: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	55,  // 176: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	56,  // 177: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	57,  // 178: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	58,  // 179: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	59,  // 180: sluice.v1.Operator.PreviewStops:input_type -> sluice.v1.PreviewStopsRequest
+	65,  // 181: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	60,  // 182: sluice.v1.Operator.ChangeJobs:input_type -> sluice.v1.ChangeJobsRequest
+	76,  // 183: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	177, // 184: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	178, // 185: sluice.v1.Operator.ListJobFiles:input_type -> sluice.v1.ListJobFilesRequest
+	179, // 186: sluice.v1.Operator.DeleteJobFiles:input_type -> sluice.v1.DeleteJobFilesRequest
+	180, // 187: sluice.v1.Operator.GetDiskUsage:input_type -> sluice.v1.GetDiskUsageRequest
+	181, // 188: sluice.v1.Operator.SaveDataSet:input_type -> sluice.v1.SaveDataSetRequest
+	182, // 189: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	183, // 190: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
+	182, // 191: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
+	164, // 192: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	165, // 193: sluice.v1.Operator.ScaleService:input_type -> sluice.v1.ScaleServiceRequest
+	184, // 194: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	185, // 195: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	166, // 196: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	186, // 197: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	81,  // 198: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	85,  // 199: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	34,  // 200: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	27,  // 201: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	30,  // 202: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	87,  // 203: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	99,  // 204: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	187, // 205: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	188, // 206: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	189, // 207: sluice.v1.Operator.GetAnswerProgress:input_type -> sluice.v1.GetAnswerProgressRequest
+	190, // 208: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	191, // 209: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	192, // 210: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	100, // 211: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	103, // 212: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	105, // 213: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	112, // 214: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	117, // 215: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	121, // 216: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	193, // 217: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
+	194, // 218: sluice.v1.Operator.GetPlaceTrend:input_type -> sluice.v1.PastRequest
+	194, // 219: sluice.v1.Operator.ExplainDip:input_type -> sluice.v1.PastRequest
+	194, // 220: sluice.v1.Operator.ListPastIncidents:input_type -> sluice.v1.PastRequest
+	127, // 221: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	195, // 222: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	196, // 223: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	197, // 224: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	198, // 225: sluice.v1.Operator.ReviewMonth:input_type -> sluice.v1.ReviewMonthRequest
+	199, // 226: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	200, // 227: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	201, // 228: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	202, // 229: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	203, // 230: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	204, // 231: sluice.v1.Operator.ListStatements:input_type -> sluice.v1.ListStatementsRequest
+	205, // 232: sluice.v1.Operator.GiveCredit:input_type -> sluice.v1.GiveCreditRequest
+	206, // 233: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	207, // 234: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	208, // 235: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	134, // 236: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	139, // 237: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	96,  // 238: sluice.v1.Operator.CheckPool:input_type -> sluice.v1.CheckPoolRequest
+	19,  // 239: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	22,  // 240: sluice.v1.Operator.ListCoins:input_type -> sluice.v1.ListCoinsRequest
+	141, // 241: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	209, // 242: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	210, // 243: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	211, // 244: sluice.v1.Operator.ListUsers:input_type -> sluice.v1.ListUsersRequest
+	212, // 245: sluice.v1.Operator.GetUser:input_type -> sluice.v1.GetUserRequest
+	213, // 246: sluice.v1.Operator.RemoveUser:input_type -> sluice.v1.RemoveUserRequest
+	214, // 247: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	215, // 248: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	216, // 249: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	217, // 250: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	218, // 251: sluice.v1.Operator.ListReceivers:input_type -> sluice.v1.ListReceiversRequest
+	219, // 252: sluice.v1.Operator.SetReceiver:input_type -> sluice.v1.SetReceiverRequest
+	220, // 253: sluice.v1.Operator.DeleteReceiver:input_type -> sluice.v1.DeleteReceiverRequest
+	221, // 254: sluice.v1.Operator.TestReceiver:input_type -> sluice.v1.TestReceiverRequest
+	222, // 255: sluice.v1.Operator.FindTelegramChats:input_type -> sluice.v1.FindTelegramChatsRequest
+	223, // 256: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	224, // 257: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	225, // 258: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	226, // 259: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	227, // 260: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	228, // 261: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	229, // 262: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	230, // 263: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	231, // 264: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	232, // 265: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	233, // 266: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	234, // 267: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	235, // 268: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	236, // 269: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	237, // 270: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	143, // 271: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 272: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	39,  // 273: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	44,  // 274: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	80,  // 275: sluice.v1.Operator.GpuLogs:output_type -> sluice.v1.GpuLogsResponse
+	238, // 276: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	239, // 277: sluice.v1.Operator.ReplaceBoard:output_type -> sluice.v1.ReplaceBoardResponse
+	51,  // 278: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	53,  // 279: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	68,  // 280: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	68,  // 281: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	68,  // 282: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	68,  // 283: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	68,  // 284: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	172, // 285: sluice.v1.Operator.PreviewStops:output_type -> sluice.v1.StopPreview
+	68,  // 286: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	62,  // 287: sluice.v1.Operator.ChangeJobs:output_type -> sluice.v1.ChangeJobsResponse
+	77,  // 288: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	240, // 289: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	241, // 290: sluice.v1.Operator.ListJobFiles:output_type -> sluice.v1.FileList
+	241, // 291: sluice.v1.Operator.DeleteJobFiles:output_type -> sluice.v1.FileList
+	242, // 292: sluice.v1.Operator.GetDiskUsage:output_type -> sluice.v1.GetDiskUsageResponse
+	243, // 293: sluice.v1.Operator.SaveDataSet:output_type -> sluice.v1.SaveDataSetResponse
+	244, // 294: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	245, // 295: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
+	244, // 296: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
+	246, // 297: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	246, // 298: sluice.v1.Operator.ScaleService:output_type -> sluice.v1.ApplyServiceResponse
+	247, // 299: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	248, // 300: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	248, // 301: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	249, // 302: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	82,  // 303: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	86,  // 304: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	35,  // 305: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	29,  // 306: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	31,  // 307: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	88,  // 308: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	107, // 309: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	250, // 310: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	251, // 311: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	252, // 312: sluice.v1.Operator.GetAnswerProgress:output_type -> sluice.v1.AnswerProgress
+	253, // 313: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	254, // 314: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	255, // 315: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	101, // 316: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	104, // 317: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	101, // 318: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	113, // 319: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	118, // 320: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	122, // 321: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	256, // 322: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
+	257, // 323: sluice.v1.Operator.GetPlaceTrend:output_type -> sluice.v1.PlaceTrend
+	258, // 324: sluice.v1.Operator.ExplainDip:output_type -> sluice.v1.Dip
+	259, // 325: sluice.v1.Operator.ListPastIncidents:output_type -> sluice.v1.PastIncidents
+	128, // 326: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	260, // 327: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	261, // 328: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	262, // 329: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	263, // 330: sluice.v1.Operator.ReviewMonth:output_type -> sluice.v1.MonthReview
+	264, // 331: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	265, // 332: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	266, // 333: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	267, // 334: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	268, // 335: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	269, // 336: sluice.v1.Operator.ListStatements:output_type -> sluice.v1.ListStatementsResponse
+	270, // 337: sluice.v1.Operator.GiveCredit:output_type -> sluice.v1.GiveCreditResponse
+	271, // 338: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	272, // 339: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	273, // 340: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	135, // 341: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	140, // 342: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	97,  // 343: sluice.v1.Operator.CheckPool:output_type -> sluice.v1.CheckPoolResponse
+	20,  // 344: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	23,  // 345: sluice.v1.Operator.ListCoins:output_type -> sluice.v1.ListCoinsResponse
+	142, // 346: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	274, // 347: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	275, // 348: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	276, // 349: sluice.v1.Operator.ListUsers:output_type -> sluice.v1.ListUsersResponse
+	277, // 350: sluice.v1.Operator.GetUser:output_type -> sluice.v1.UserDetails
+	278, // 351: sluice.v1.Operator.RemoveUser:output_type -> sluice.v1.UserRemoval
+	279, // 352: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	280, // 353: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	279, // 354: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	281, // 355: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	282, // 356: sluice.v1.Operator.ListReceivers:output_type -> sluice.v1.ListReceiversResponse
+	283, // 357: sluice.v1.Operator.SetReceiver:output_type -> sluice.v1.Receiver
+	283, // 358: sluice.v1.Operator.DeleteReceiver:output_type -> sluice.v1.Receiver
+	284, // 359: sluice.v1.Operator.TestReceiver:output_type -> sluice.v1.TestReceiverResponse
+	285, // 360: sluice.v1.Operator.FindTelegramChats:output_type -> sluice.v1.FindTelegramChatsResponse
+	286, // 361: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	287, // 362: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	288, // 363: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	288, // 364: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	289, // 365: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	290, // 366: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	291, // 367: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	292, // 368: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	293, // 369: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	294, // 370: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	295, // 371: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	296, // 372: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	297, // 373: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	298, // 374: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	299, // 375: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	144, // 376: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	272, // [272:377] is the sub-list for method output_type
+	167, // [167:272] is the sub-list for method input_type
 	167, // [167:167] is the sub-list for extension type_name
 	167, // [167:167] is the sub-list for extension extendee
 	0,   // [0:167] is the sub-list for field type_name

@@ -24,6 +24,7 @@ const (
 	Operator_ListGpus_FullMethodName          = "/sluice.v1.Operator/ListGpus"
 	Operator_GpuLogs_FullMethodName           = "/sluice.v1.Operator/GpuLogs"
 	Operator_TendDevices_FullMethodName       = "/sluice.v1.Operator/TendDevices"
+	Operator_ReplaceBoard_FullMethodName      = "/sluice.v1.Operator/ReplaceBoard"
 	Operator_SubmitJob_FullMethodName         = "/sluice.v1.Operator/SubmitJob"
 	Operator_ListJobs_FullMethodName          = "/sluice.v1.Operator/ListJobs"
 	Operator_GetJob_FullMethodName            = "/sluice.v1.Operator/GetJob"
@@ -143,6 +144,8 @@ type OperatorClient interface {
 	GpuLogs(ctx context.Context, in *GpuLogsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[GpuLogsResponse], error)
 	// TendDevices has devices show where they stand, or restarts them.
 	TendDevices(ctx context.Context, in *TendDevicesRequest, opts ...grpc.CallOption) (*TendDevicesResponse, error)
+	// ReplaceBoard gives an ASIC a new control board, and keeps its id, owner and history. It may be repeated.
+	ReplaceBoard(ctx context.Context, in *ReplaceBoardRequest, opts ...grpc.CallOption) (*ReplaceBoardResponse, error)
 	SubmitJob(ctx context.Context, in *SubmitJobRequest, opts ...grpc.CallOption) (*SubmitJobResponse, error)
 	ListJobs(ctx context.Context, in *ListJobsRequest, opts ...grpc.CallOption) (*ListJobsResponse, error)
 	GetJob(ctx context.Context, in *GetJobRequest, opts ...grpc.CallOption) (*Job, error)
@@ -385,6 +388,16 @@ func (c *operatorClient) TendDevices(ctx context.Context, in *TendDevicesRequest
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(TendDevicesResponse)
 	err := c.cc.Invoke(ctx, Operator_TendDevices_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) ReplaceBoard(ctx context.Context, in *ReplaceBoardRequest, opts ...grpc.CallOption) (*ReplaceBoardResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReplaceBoardResponse)
+	err := c.cc.Invoke(ctx, Operator_ReplaceBoard_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1441,6 +1454,8 @@ type OperatorServer interface {
 	GpuLogs(*GpuLogsRequest, grpc.ServerStreamingServer[GpuLogsResponse]) error
 	// TendDevices has devices show where they stand, or restarts them.
 	TendDevices(context.Context, *TendDevicesRequest) (*TendDevicesResponse, error)
+	// ReplaceBoard gives an ASIC a new control board, and keeps its id, owner and history. It may be repeated.
+	ReplaceBoard(context.Context, *ReplaceBoardRequest) (*ReplaceBoardResponse, error)
 	SubmitJob(context.Context, *SubmitJobRequest) (*SubmitJobResponse, error)
 	ListJobs(context.Context, *ListJobsRequest) (*ListJobsResponse, error)
 	GetJob(context.Context, *GetJobRequest) (*Job, error)
@@ -1644,6 +1659,9 @@ func (UnimplementedOperatorServer) GpuLogs(*GpuLogsRequest, grpc.ServerStreaming
 }
 func (UnimplementedOperatorServer) TendDevices(context.Context, *TendDevicesRequest) (*TendDevicesResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method TendDevices not implemented")
+}
+func (UnimplementedOperatorServer) ReplaceBoard(context.Context, *ReplaceBoardRequest) (*ReplaceBoardResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReplaceBoard not implemented")
 }
 func (UnimplementedOperatorServer) SubmitJob(context.Context, *SubmitJobRequest) (*SubmitJobResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SubmitJob not implemented")
@@ -2042,6 +2060,24 @@ func _Operator_TendDevices_Handler(srv interface{}, ctx context.Context, dec fun
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(OperatorServer).TendDevices(ctx, req.(*TendDevicesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_ReplaceBoard_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReplaceBoardRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).ReplaceBoard(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_ReplaceBoard_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).ReplaceBoard(ctx, req.(*ReplaceBoardRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -3800,6 +3836,10 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "TendDevices",
 			Handler:    _Operator_TendDevices_Handler,
+		},
+		{
+			MethodName: "ReplaceBoard",
+			Handler:    _Operator_ReplaceBoard_Handler,
 		},
 		{
 			MethodName: "SubmitJob",

@@ -113,6 +113,7 @@ http:
     - {selector: sluice.v1.Cluster.ResumeNodes, post: /api/v1/nodes/resume, body: "*"}
     - {selector: sluice.v1.Cluster.AdoptDevices, post: /api/v1/gpus/adopt, body: "*"}
     - {selector: sluice.v1.Cluster.ForgetDevices, post: /api/v1/gpus/forget, body: "*"}
+    - {selector: sluice.v1.Operator.ReplaceBoard, post: /api/v1/gpus/replace-board, body: "*"}
     - {selector: sluice.v1.Cluster.RemoveNode, post: "/api/v1/nodes/{node}/remove", body: "*"}
     - {selector: sluice.v1.Cluster.ReleaseDevice, post: /api/v1/gpus/release, body: "*"}
     - {selector: sluice.v1.Data.ListDataSets, get: /api/v1/data}
