@@ -146,6 +146,7 @@ func (a *Agent) Run(ctx context.Context) error {
 			began := a.config.Boottime()
 			a.occupancy.UpdateOthers()
 			a.Apply(reconcile.Tick{})
+			a.installBoards()
 			tick.Reset(min(tickAfter(a.config.Boottime()-began), a.config.Heartbeat))
 		case <-a.session.Beat.C:
 			a.session.Heartbeat()

@@ -198,6 +198,8 @@ type NodePlan struct {
 	// Removed names the tenants that were removed. The node deletes what it keeps of their jobs with
 	// an id below the value; later jobs belong to another tenant of that name.
 	Removed map[TenantName]JobID `json:"removed,omitempty"`
+	// Boards are the new control boards that the node has not listed in their machines' slots yet.
+	Boards []Board `json:"boards,omitempty"`
 	// Files is nil from a leader of an earlier release.
 	Files *FilesOrder `json:"files,omitempty"`
 	// Data is nil until the cluster uses its store.

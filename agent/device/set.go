@@ -30,7 +30,8 @@ type Set struct {
 	releases  atomic.Int64  // It counts the calls of Release and Reopen.
 
 	mu      sync.Mutex
-	slots   map[string]int // by UUID; none is ever free again
+	slots   map[string]int  // by UUID; none is ever free again
+	evicted map[string]bool // These UUIDs have lost their slots to new control boards.
 	devices map[workload.DeviceID]entry
 	list    []workload.Device // of devices, in the order of their ids
 	status  []DriverStatus
@@ -55,6 +56,7 @@ func NewSet(node workload.NodeID, drivers []Driver, slots map[string]int, limit 
 	}
 	s := &Set{node: node, drivers: drivers, limit: limit, slots: map[string]int{}, devices: map[workload.DeviceID]entry{}, busy: map[string]pendingCall{}}
 	s.refusals = map[workload.DeviceID]health.Refusals{}
+	s.evicted = map[string]bool{}
 	maps.Copy(s.slots, slots)
 	return s
 }
@@ -111,6 +113,9 @@ func (s *Set) Discover(ctx context.Context) []DriverStatus {
 			return 1
 		})
 		for _, dev := range found {
+			if s.staysEvicted(ctx, d, dev.UUID) {
+				continue
+			}
 			s.rename(d, dev.UUID, named)
 			dev.ID = workload.NewDeviceID(s.node, s.slot(dev.UUID))
 			dev.Driver = d.Name()

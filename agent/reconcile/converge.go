@@ -157,6 +157,12 @@ func (s *step) stopUnwanted(all, granted []workload.Assignment) {
 			s.stop(run, "a ban window is open")
 			continue
 		}
+		if run.Mine != nil && slices.ContainsFunc(s.Plan.Boards, func(b workload.Board) bool { return b.Concerns(run.Devices[0]) }) {
+			if run.Phase != RunStopping {
+				s.relieve(run, "its control board changes its slot", 0) // A new name is no reason for a machine to sleep.
+			}
+			continue
+		}
 		if run.Kind == workload.Mining && s.hot[run.Devices[0]] {
 			s.stop(run, fmt.Sprintf("%s is too hot", run.Devices[0]))
 			continue

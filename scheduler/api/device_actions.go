@@ -33,11 +33,11 @@ func (o *operator) TendDevices(ctx context.Context, req *sluicev1.TendDevicesReq
 	var nodes []workload.NodeID
 	for _, id := range req.GetDevices() {
 		d, ok := v.Devices.Get(workload.DeviceID(id))
-		switch {
-		case !ok:
+		if !ok {
 			return nil, workload.Errorf(workload.NotFound, "there is no device %.80q", id).Hint("sluice gpu list")
-		case !caller.Operates(d.Site):
-			return nil, workload.Errorf(workload.Denied, "%s may not service devices of site %s", caller.Actor(), d.Site)
+		}
+		if err := checkServices(caller, &d); err != nil {
+			return nil, err
 		}
 		if byNode[d.Node] == nil {
 			nodes = append(nodes, d.Node)

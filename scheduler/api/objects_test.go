@@ -114,6 +114,10 @@ var deeds = map[string][]deed{
 		{"in south", `{"devices":["n09/0"],"action":"reboot"}`, "south both operator admin", ""},
 		{"in both", `{"devices":["n01/0","n09/0"],"action":"locate"}`, every, ""},
 	},
+	"ReplaceBoard": {
+		{"in north", `{"device":"n01/0","board":"02:00:00:00:00:01"}`, "north operator admin", ""},
+		{"in south", `{"device":"n09/0","board":"02:00:00:00:00:01"}`, "south both operator admin", ""},
+	},
 	"TakeIncident": {
 		{"in north", `{"key":"crash-loop/n01/toy"}`, "north operator admin", ""},
 		{"in south", `{"key":"crash-loop/n09/toy"}`, "south both operator admin", ""},

@@ -73,6 +73,10 @@ func (c *client) matters() [][]state.Command {
 		life := leaversLife(v, id+"-leaver")
 		all = append(all, life, life) // Twice, so that even a short campaign meets it.
 	}
+	if v.Has(state.FeatureBoards) {
+		repair := spareASIC(workload.NodeID("repair-" + id))
+		all = append(all, repair, repair) // Twice, as above.
+	}
 	if !w.features[withPrices] { // A correction uses each hour's mean price, and drawn prices move within the hour.
 		all = append(all, []state.Command{{Backdated: &state.TermsBackdated{Spans: []state.Backdate{past}, Because: "a late invoice"}}})
 	}
@@ -117,6 +121,19 @@ func spareNode(id workload.NodeID) []state.Command {
 		{Node: &state.NodeRegistered{Node: id, Site: "depot", Boot: "2"}},
 		{Adopt: &state.DevicesAdopted{Devices: []workload.DeviceID{gpu.ID}}},
 		{Forget: &state.DevicesForgotten{Devices: []workload.DeviceID{gpu.ID}, Because: "broken"}},
+		{Remove: &state.NodeRemoved{Node: id}},
+	}
+}
+
+// spareASIC returns the life of a node whose broken ASIC gets a new control board, and is sent back with it.
+func spareASIC(id workload.NodeID) []state.Command {
+	asic := workload.Device{ID: workload.NewDeviceID(id, 0), UUID: string(id), Kind: workload.ASIC, Model: "a1", Driver: workload.DriverNetMiner,
+		Health: workload.InQuarantine}
+	return []state.Command{
+		{Node: &state.NodeRegistered{Node: id, Site: "depot", Boot: "1", Devices: []workload.Device{asic}}},
+		{Node: &state.NodeRegistered{Node: id, Site: "depot", Boot: "2"}},
+		{Board: &state.BoardReplaced{Device: asic.ID, MAC: "02:ff:ff:ff:ff:ff", Because: "broken"}},
+		{Forget: &state.DevicesForgotten{Devices: []workload.DeviceID{asic.ID}}},
 		{Remove: &state.NodeRemoved{Node: id}},
 	}
 }

@@ -175,6 +175,13 @@ func (s *Supervisor) Rebooted(id workload.DeviceID, now time.Duration) {
 	}
 }
 
+// Forget drops what was observed of a device, because other hardware takes its slot.
+func (s *Supervisor) Forget(id workload.DeviceID) {
+	if w := s.watches[id]; w != nil {
+		*w = watch{uuid: w.uuid, order: w.order, run: w.run}
+	}
+}
+
 // Starting reports whether a device's figures are no measurement yet.
 func (s *Supervisor) Starting(id workload.DeviceID) bool {
 	w := s.watches[id]

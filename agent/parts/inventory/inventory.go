@@ -102,7 +102,7 @@ func (inv *Reporter) Report() {
 	var report pb.Report
 	for _, d := range inv.List() {
 		old, known := inv.told[d.ID]
-		if !known {
+		if !known || (device.IsVacant(old) && !device.IsVacant(d)) {
 			inv.Log.Info("new device", "device", d.ID, "uuid", d.UUID)
 			inv.Leader.Drop()
 			return

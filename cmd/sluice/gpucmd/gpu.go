@@ -67,7 +67,7 @@ func Command(a *command.App) *cobra.Command {
 	a.AddListFlags(ls)
 	a.AddWatchFlag(ls)
 	verbs := slices.Concat([]*cobra.Command{ls, gpuLogsCommand(a)}, manualControlCommands(a),
-		[]*cobra.Command{gpuReleaseCommand(a), gpuAdoptCommand(a), gpuForgetCommand(a)})
+		[]*cobra.Command{gpuReleaseCommand(a), gpuAdoptCommand(a), gpuForgetCommand(a), gpuReplaceBoardCommand(a)})
 	cmd := command.Noun("gpu", `List, park and resume GPUs and ASICs; also called "device"`, verbs...)
 	cmd.Long = "List, park and resume devices. A device is a GPU or an ASIC, and is named\n" +
 		"NODE/SLOT, such as n07/3. \"sluice device\" and \"sluice gpu\" are the same command."

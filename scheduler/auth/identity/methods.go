@@ -96,6 +96,7 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Operator/ListGpus":     readers,
 	"/sluice.v1.Operator/GpuLogs":      {Operator, Admin},
 	"/sluice.v1.Operator/TendDevices":  {Operator, Admin},
+	"/sluice.v1.Operator/ReplaceBoard": {Operator, Admin},
 	"/sluice.v1.Operator/SubmitJob":    submitters,
 	"/sluice.v1.Operator/ListJobs":     readers,
 	"/sluice.v1.Operator/GetJob":       readers,
@@ -220,7 +221,7 @@ var Methods = map[string]Rule{
 // bySite are the methods of operators that those of a site may call as well. Whose the
 // object is, the method itself finds out: see Operates.
 var bySite = []string{"/sluice.v1.Operator/ApplyPolicy", "/sluice.v1.Operator/TakeIncident", "/sluice.v1.Operator/DropIncident", "/sluice.v1.Operator/TendDevices", "/sluice.v1.Cluster/ReleaseDevice", "/sluice.v1.Cluster/GetMembers",
-	"/sluice.v1.Cluster/AdoptDevices",
+	"/sluice.v1.Cluster/AdoptDevices", "/sluice.v1.Operator/ReplaceBoard",
 	"/sluice.v1.Cluster/ForgetDevices", "/sluice.v1.Cluster/DrainNodes", "/sluice.v1.Cluster/ResumeNodes", "/sluice.v1.Operator/GpuLogs"}
 
 // Caller is who sent a request. The zero Caller has shown nothing.

@@ -23,6 +23,9 @@ func controlOf(v *state.View, d *state.Device) workload.Control {
 	if level := v.Rate(v.Policy, d).Control(); level != workload.ControlFull {
 		return level
 	}
+	if v.AwaitsItsMachine(d) {
+		return workload.ControlPower
+	}
 	return ""
 }
 

@@ -55,6 +55,7 @@ func For(v *state.View, ahead *Outlook, cluster string, id workload.NodeID, wall
 	p.Logins = triedLogins(v, id)
 	p.Probes = probes(v, node, p.Logins)
 	p.Data = dataOrder(v, id)
+	p.Boards = v.BoardsOf(id)
 	p.Removed = v.RemovedJobs()
 	p.Payouts = payouts(v.Policy, p.Assignments)
 	return p

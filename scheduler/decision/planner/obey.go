@@ -87,6 +87,7 @@ func (f fork) obey(roster state.Roster, epoch workload.Epoch) *state.View {
 func Enact(v *state.View, policy *config.Set, now, wall workload.Instant) *state.View {
 	s := newFork(v, now, wall)
 	s.Orders = nil // The policy includes them.
+	s.Boards = nil // A new control board would remove a device, and previews compare equal fleets.
 	s.apply(state.Command{Policy: &state.PolicyChanged{Revision: s.Revision + 1, Documents: policy}})
 	for d := range policy.OfKind(config.KindPool) {
 		if login, proof := s.ProofOf(workload.PoolName(d.Name)); proof.Trial.Phase != state.ProofFailed {

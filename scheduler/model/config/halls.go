@@ -41,8 +41,8 @@ func parseMegahertz(text string, least int64) (int64, error) {
 	return n, nil
 }
 
-// parseMAC returns a MAC address in the form that device lists use.
-func parseMAC(text string) (string, error) {
+// ParseMAC returns a MAC address in the form that device lists use.
+func ParseMAC(text string) (string, error) {
 	mac, err := net.ParseMAC(text)
 	if err != nil || len(mac) != 6 {
 		return "", bad("%q is not a MAC such as 02:00:0a:00:03:11", text)

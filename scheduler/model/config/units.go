@@ -269,7 +269,7 @@ func readText(unit, arg, text string) (string, error) {
 	case "slots":
 		return text, checkSlots(text)
 	case "mac":
-		return parseMAC(text)
+		return ParseMAC(text)
 	case "days":
 		day, err := ParseDay(text)
 		return string(day), err

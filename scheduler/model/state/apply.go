@@ -36,6 +36,7 @@ func (s *State) Apply(index uint64, c Command) Result {
 		r.Field, r.Detail = "", ""
 	}
 	s.removeLeavingNodes()
+	s.settleBoards(c.Node)
 	s.forgetRemovedJobs()
 	if c.Request != "" {
 		s.remember(c, r)
@@ -123,6 +124,8 @@ func (s *State) dispatch(c Command) Result {
 		return s.applyServiced(*c.Serviced)
 	case c.Adopt != nil:
 		return s.applyAdopted(*c.Adopt)
+	case c.Board != nil:
+		return s.applyBoard(*c.Board)
 	case c.Forget != nil:
 		return s.applyForget(*c.Forget)
 	case c.Events != nil:
@@ -275,6 +278,7 @@ func (s *State) followPolicy(former *config.Set) {
 	s.memo.sheets++ // rows are of others now
 	s.recordTerms()
 	s.refreshYields()
+	s.followBoards()
 	s.followPayees()
 	s.followHosting()
 	s.followTenants(former)

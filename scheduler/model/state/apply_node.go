@@ -45,6 +45,9 @@ func (s *State) applyNode(c NodeRegistered) Result {
 		if slot := desc.ID.Slot(); slot < 0 || desc.ID != workload.NewDeviceID(c.Node, slot) {
 			continue // a node speaks only for its own devices, each under its one name
 		}
+		if s.predatesBoard(&desc) {
+			continue
+		}
 		present[desc.ID] = true
 		d, seen := s.Devices.Get(desc.ID)
 		if !seen {
@@ -148,7 +151,7 @@ func (s *State) applyDevices(c DevicesChanged) Result {
 		s.putNode(node)
 	}
 	for _, desc := range c.Devices {
-		if d, seen := s.Devices.Get(desc.ID); seen && d.Node == c.Node {
+		if d, seen := s.Devices.Get(desc.ID); seen && d.Node == c.Node && !s.predatesBoard(&desc) {
 			d.Device = s.Dated(desc)
 			d.setLocation(node)
 			s.put(d)

@@ -77,6 +77,7 @@ type Command struct {
 	Serviced *NodeServiced     `json:"serviced,omitempty" since:"11"`
 	Forget   *DevicesForgotten `json:"forget,omitempty" since:"11"`
 	Adopt    *DevicesAdopted   `json:"adopt,omitempty" since:"16"`
+	Board    *BoardReplaced    `json:"board,omitempty" since:"17"`
 
 	Incidents *IncidentsChanged `json:"incidents,omitempty"`
 	Taken     *IncidentTaken    `json:"taken,omitempty"`

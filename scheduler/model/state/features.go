@@ -167,6 +167,7 @@ const (
 	FeatureJobBatches Feature = Version17 // One command changes several jobs.
 	FeatureConditions Feature = Version17 // A device has a list of conditions.
 	FeatureBidRule    Feature = Version17 // In a new cluster, a job that needs a bid starts only with one.
+	FeatureBoards     Feature = Version17 // An ASIC keeps its id when its control board is replaced.
 
 	FeatureGuaranteePlaces Feature = Version17 // The pay for a guarantee goes to the halls whose GPUs provide it.
 	FeatureAlertHeadlines  Feature = Version17 // The outbox keeps each alert's headline, and the page that it links to.

@@ -123,6 +123,8 @@ type State struct {
 	Shortfalls map[workload.TenantName][]Shortfall `json:"shortfalls,omitempty"`
 	// Unplugged has the UUIDs of the forgotten ASICs that their nodes may still list. It is replaced, never edited.
 	Unplugged map[workload.DeviceID]string `json:"unplugged,omitempty"`
+	// Boards are the replacements of control boards that are under way. The list is replaced, never edited.
+	Boards []BoardChange `json:"boards,omitempty"`
 	// Closed are the months whose books are signed; Late is the last entry of the log that
 	// gave an hour that was over a price.
 	Closed []ClosedMonth `json:"closed,omitempty"`
@@ -241,6 +243,8 @@ type Device struct {
 	Gaps []Gap `json:"gaps,omitempty"`
 	// Superseded is the earlier order that the device still works on.
 	Superseded *Grant `json:"superseded,omitempty"`
+	// NewBoard is set for an ASIC whose control board was replaced.
+	NewBoard *NewBoard `json:"new_board,omitempty"`
 	// Hosting is set if a customer owns the device.
 	Hosting *Hosting `json:"hosting,omitempty"`
 	// Payees is set for an ASIC that has reported its pools.

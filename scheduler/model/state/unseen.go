@@ -41,6 +41,9 @@ func (s *State) CompleteDevices(c *NodeRegistered) []workload.Device {
 
 // Forgotten reports whether a person has removed from the log a device that its node still remembers.
 func (s *State) Forgotten(d workload.Device) bool {
+	if s.predatesBoard(&d) {
+		return true
+	}
 	uuid, unplugged := s.Unplugged[d.ID]
 	return (unseen(d) || (unplugged && uuid == d.UUID && seemsUnplugged(d))) && !s.Devices.Has(d.ID)
 }
@@ -91,13 +94,18 @@ func (s *State) applyForget(c DevicesForgotten) Result {
 		if !ok { // The device was named twice.
 			continue
 		}
-		s.dropDevice(d)
-		n := s.Nodes.At(d.Node)
-		n.Devices = slices.DeleteFunc(slices.Clone(n.Devices), func(other workload.DeviceID) bool { return other == id })
-		n.Touched = s.Index
-		s.putNode(n)
+		s.unlist(d)
 	}
 	return Result{}
+}
+
+// unlist drops a device of a node that stays.
+func (s *State) unlist(d Device) {
+	s.dropDevice(d)
+	n := s.Nodes.At(d.Node)
+	n.Devices = slices.DeleteFunc(slices.Clone(n.Devices), func(other workload.DeviceID) bool { return other == d.ID })
+	n.Touched = s.Index
+	s.putNode(n)
 }
 
 func (s *State) dropDevice(d Device) {

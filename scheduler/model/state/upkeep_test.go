@@ -8,7 +8,7 @@ import (
 
 // upkeep returns a random command about the maintenance of nodes.
 func (m *machine) upkeep(c *Command) {
-	switch id := m.node(); m.n(0, 7) {
+	switch id := m.node(); m.n(0, 8) {
 	case 0:
 		c.Drain = &NodesDrained{Nodes: []workload.NodeID{id, m.node()}, DrainTerms: DrainTerms{Within: oneOf(m, []*time.Duration{nil, new(time.Minute), new(-time.Minute)}),
 			Reboot: m.chance(70), Stay: m.chance(20), AtOnce: m.n(0, 1)}}
@@ -21,6 +21,8 @@ func (m *machine) upkeep(c *Command) {
 		c.Forget = &DevicesForgotten{Devices: []workload.DeviceID{m.device()}}
 	case 4:
 		c.Adopt = &DevicesAdopted{Devices: []workload.DeviceID{m.device()}}
+	case 5:
+		c.Board = &BoardReplaced{Device: m.device(), MAC: oneOf(m, []string{"", "02:00:00:00:00:01"})}
 	default:
 		c.Resume = &NodesResumed{Nodes: []workload.NodeID{id, m.node()}}
 	}

@@ -30,7 +30,7 @@ func describer(s *state.State, c state.Command) func(state.Result) []Entry {
 		return describeBatch(s, c.Batch)
 	case c.Node != nil, c.Release != nil, c.Fence != nil, c.Remove != nil, c.Server != nil:
 		return describeMachines(s, c)
-	case c.Drain != nil, c.Resume != nil, c.Serviced != nil, c.Forget != nil, c.Adopt != nil:
+	case c.Drain != nil, c.Resume != nil, c.Serviced != nil, c.Forget != nil, c.Adopt != nil, c.Board != nil:
 		return describeMaintenance(s, c)
 	case c.Token != nil, c.Consume != nil, c.Bearer != nil, c.Revoke != nil, c.Secret != nil:
 		return describeCredentials(s, c)

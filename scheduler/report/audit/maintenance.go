@@ -35,6 +35,9 @@ func describeMaintenance(s *state.State, c state.Command) func(state.Result) []E
 				entries = append(entries, newEntry("adopted", "device", string(id), "", Field{"accounts", accountsOf(d.Payees), ""})...)
 			}
 		}
+	case c.Board != nil:
+		mac := Field{"mac", s.Devices.At(c.Board.Device).Seat.MAC, c.Board.MAC}
+		entries = newEntry("replaced the board of", "device", string(c.Board.Device), c.Board.Because, mac)
 	default:
 		for _, id := range c.Forget.Devices {
 			entries = append(entries, newEntry("forgotten", "device", string(id), c.Forget.Because, Field{"uuid", s.Devices.At(id).UUID, ""})...)

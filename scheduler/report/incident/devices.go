@@ -103,6 +103,9 @@ func (l *list) missing(d *state.Device) (fault, bool) {
 	f.code = "OFFLINE"
 	f.text = "It is missing: its node no longer lists it"
 	f.next = "check its power and cables (if it was removed: sluice device forget " + string(d.ID) + ")"
+	if d.IsNetworkASIC() {
+		f.next += "; if it has a new control board: sluice device replace-board " + string(d.ID) + " NEW"
+	}
 	f.step = nextstep.ShowNode.On(string(d.Node))
 	return f, true
 }
