@@ -3,11 +3,11 @@ package gpucmd
 import (
 	"context"
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/proto/client"
@@ -47,8 +47,7 @@ func replaceBoard(ctx context.Context, a *command.App, c *client.Client, req *sl
 		return err
 	}
 	if !m.GetUnchanged() {
-		showBoardPlan(a.Err, req.GetDevice(), m)
-		a.ShowNotes(m.GetNotes())
+		showBoardPlan(a, req.GetDevice(), m)
 	}
 	if !m.GetUnchanged() && !req.GetDryRun() {
 		if !confirmed {
@@ -66,10 +65,11 @@ func replaceBoard(ctx context.Context, a *command.App, c *client.Client, req *sl
 	})
 }
 
-func showBoardPlan(w io.Writer, device string, m *sluicev1.ReplaceBoardResponse) {
+// showBoardPlan writes to standard error, like the question that follows, so that -o json stays readable.
+func showBoardPlan(a *command.App, device string, m *sluicev1.ReplaceBoardResponse) {
 	row := func(name, value string) {
 		if value != "" {
-			fmt.Fprintf(w, "%-10s %s\n", name, value)
+			a.Warn("%-8s %s", name, cli.Clean(value))
 		}
 	}
 	row("machine", device)
@@ -79,6 +79,9 @@ func showBoardPlan(w io.Writer, device string, m *sluicev1.ReplaceBoardResponse)
 	row("forgets", strings.Join(m.GetForgotten(), ", "))
 	if m.GetNeedsApproval() {
 		row("needs", "the approval of a second person")
+	}
+	for _, note := range m.GetNotes() {
+		a.Warn("note: %s", cli.Clean(note))
 	}
 }
 
