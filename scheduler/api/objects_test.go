@@ -115,8 +115,8 @@ var deeds = map[string][]deed{
 		{"in both", `{"devices":["n01/0","n09/0"],"action":"locate"}`, every, ""},
 	},
 	"ReplaceBoard": {
-		{"in north", `{"device":"n01/0","board":"02:00:00:00:00:01"}`, "north operator admin", ""},
-		{"in south", `{"device":"n09/0","board":"02:00:00:00:00:01"}`, "south both operator admin", ""},
+		{"in north", `{"device":"hall-1/0","board":"02:00:00:00:00:01"}`, "north operator admin", ""},
+		{"in south", `{"device":"hall-2/0","board":"02:00:00:00:00:01"}`, "south both operator admin", ""},
 	},
 	"TakeIncident": {
 		{"in north", `{"key":"crash-loop/n01/toy"}`, "north operator admin", ""},
@@ -272,6 +272,10 @@ func newEstate(t *testing.T) *estate {
 	}
 	for name, role := range map[string]string{"mate": "submitter", "ada": "admin"} {
 		f.must(state.Command{Bearer: &state.BearerIssued{ID: name, Hash: strings.Repeat("0", 64), Name: name, Roles: []string{role}}})
+	}
+	for _, node := range []workload.NodeID{"hall-1", "hall-2"} { // Each site has an ASIC that does not answer.
+		asic := workload.Device{ID: workload.NewDeviceID(node, 0), Kind: workload.ASIC, Driver: workload.DriverNetMiner, Health: workload.Failing}
+		f.must(state.Command{Node: &state.NodeRegistered{Node: node, Site: workload.SiteName(node), Boot: "b", Devices: []workload.Device{asic}}})
 	}
 	f.feedFaults = []*sluicev1.FeedFault{{Feed: "kas", Text: "no such file"}}
 	f.apply(guardedText)
