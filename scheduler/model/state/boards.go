@@ -103,6 +103,8 @@ func (s *State) installBoard(p *BoardPlan) {
 	s.Boards = append(s.Boards, BoardChange{Board: board, MAC: p.MAC, Owner: p.Owner, Adopted: adopted})
 	d.Use = workload.Use{Kind: workload.Offline}
 	d.Busy = false
+	d.Defies = workload.Defiance{} // The faults leave with the old board.
+	d.ReplaceConditions(nil)
 	d.Note = "its node has not found its new control board yet"
 	s.leaveUndecided(d)
 }

@@ -45,6 +45,7 @@ func board(id workload.DeviceID, mac, account string) workload.Device {
 
 func silentBoard(d workload.Device) workload.Device {
 	d.Defies.Cause = workload.NoAnswer
+	d.SetCondition(workload.FaultNoReading, "")
 	return d
 }
 
@@ -88,6 +89,7 @@ func TestAMachineKeepsItsIdOwnerAndFeeWithANewBoard(t *testing.T) {
 	c.at += 5 * workload.HourMillis / 10
 	c.policy(boardContract("acme", byMAC(newBoard)))
 	c.wantMachine("with the policy", "n1/0", newBoard, "acme")
+	expect.Equal(t, "the old board's fault stays", c.s.Devices.Ref("n1/0").HasCondition(workload.FaultNoReading), false)
 	expect.Equal(t, "boards in the plan", c.s.BoardsOf("n1"), []workload.Board{{Device: "n1/0", UUID: interim.UUID, Interim: "n1/1"}})
 
 	c.at += 30 * workload.HourMillis
