@@ -15943,13 +15943,14 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rDocumentEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04what\x18\x03 \x01(\tR\x04what2\xcf:\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what2\xa0;\n" +
 	"\bOperator\x12;\n" +
 	"\tGetStatus\x12\x1b.sluice.v1.GetStatusRequest\x1a\x11.sluice.v1.Status\x12F\n" +
 	"\tListNodes\x12\x1b.sluice.v1.ListNodesRequest\x1a\x1c.sluice.v1.ListNodesResponse\x12C\n" +
 	"\bListGpus\x12\x1a.sluice.v1.ListGpusRequest\x1a\x1b.sluice.v1.ListGpusResponse\x12B\n" +
 	"\aGpuLogs\x12\x19.sluice.v1.GpuLogsRequest\x1a\x1a.sluice.v1.GpuLogsResponse0\x01\x12L\n" +
-	"\vTendDevices\x12\x1d.sluice.v1.TendDevicesRequest\x1a\x1e.sluice.v1.TendDevicesResponse\x12F\n" +
+	"\vTendDevices\x12\x1d.sluice.v1.TendDevicesRequest\x1a\x1e.sluice.v1.TendDevicesResponse\x12O\n" +
+	"\fReplaceBoard\x12\x1e.sluice.v1.ReplaceBoardRequest\x1a\x1f.sluice.v1.ReplaceBoardResponse\x12F\n" +
 	"\tSubmitJob\x12\x1b.sluice.v1.SubmitJobRequest\x1a\x1c.sluice.v1.SubmitJobResponse\x12C\n" +
 	"\bListJobs\x12\x1a.sluice.v1.ListJobsRequest\x1a\x1b.sluice.v1.ListJobsResponse\x122\n" +
 	"\x06GetJob\x12\x18.sluice.v1.GetJobRequest\x1a\x0e.sluice.v1.Job\x128\n" +
@@ -16261,128 +16262,130 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	(*CoinAmount)(nil),                // 176: sluice.v1.CoinAmount
 	(*User)(nil),                      // 177: sluice.v1.User
 	(*TendDevicesRequest)(nil),        // 178: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),          // 179: sluice.v1.SignalJobRequest
-	(*ListJobFilesRequest)(nil),       // 180: sluice.v1.ListJobFilesRequest
-	(*DeleteJobFilesRequest)(nil),     // 181: sluice.v1.DeleteJobFilesRequest
-	(*GetDiskUsageRequest)(nil),       // 182: sluice.v1.GetDiskUsageRequest
-	(*SaveDataSetRequest)(nil),        // 183: sluice.v1.SaveDataSetRequest
-	(*Visit)(nil),                     // 184: sluice.v1.Visit
-	(*ReadJobFilesRequest)(nil),       // 185: sluice.v1.ReadJobFilesRequest
-	(*ListServicesRequest)(nil),       // 186: sluice.v1.ListServicesRequest
-	(*GetServiceRequest)(nil),         // 187: sluice.v1.GetServiceRequest
-	(*ListEndpointsRequest)(nil),      // 188: sluice.v1.ListEndpointsRequest
-	(*GetObligationsRequest)(nil),     // 189: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),    // 190: sluice.v1.ComparePoliciesRequest
-	(*GetAnswerProgressRequest)(nil),  // 191: sluice.v1.GetAnswerProgressRequest
-	(*GetPlanAheadRequest)(nil),       // 192: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),           // 193: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),          // 194: sluice.v1.PriceRentRequest
-	(*GetTrendRequest)(nil),           // 195: sluice.v1.GetTrendRequest
-	(*PastRequest)(nil),               // 196: sluice.v1.PastRequest
-	(*GetBooksRequest)(nil),           // 197: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),         // 198: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),         // 199: sluice.v1.CloseMonthRequest
-	(*ReviewMonthRequest)(nil),        // 200: sluice.v1.ReviewMonthRequest
-	(*ImportPaymentsRequest)(nil),     // 201: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),       // 202: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),        // 203: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),         // 204: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),            // 205: sluice.v1.RepriceRequest
-	(*ListStatementsRequest)(nil),     // 206: sluice.v1.ListStatementsRequest
-	(*GiveCreditRequest)(nil),         // 207: sluice.v1.GiveCreditRequest
-	(*GetBridgeRequest)(nil),          // 208: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),     // 209: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),        // 210: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),         // 211: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),        // 212: sluice.v1.RevokeTokenRequest
-	(*ListUsersRequest)(nil),          // 213: sluice.v1.ListUsersRequest
-	(*GetUserRequest)(nil),            // 214: sluice.v1.GetUserRequest
-	(*RemoveUserRequest)(nil),         // 215: sluice.v1.RemoveUserRequest
-	(*SetSecretRequest)(nil),          // 216: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),        // 217: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),       // 218: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),      // 219: sluice.v1.RotateSecretsRequest
-	(*ListReceiversRequest)(nil),      // 220: sluice.v1.ListReceiversRequest
-	(*SetReceiverRequest)(nil),        // 221: sluice.v1.SetReceiverRequest
-	(*DeleteReceiverRequest)(nil),     // 222: sluice.v1.DeleteReceiverRequest
-	(*TestReceiverRequest)(nil),       // 223: sluice.v1.TestReceiverRequest
-	(*FindTelegramChatsRequest)(nil),  // 224: sluice.v1.FindTelegramChatsRequest
-	(*RemoveTenantRequest)(nil),       // 225: sluice.v1.RemoveTenantRequest
-	(*ListIncidentsRequest)(nil),      // 226: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),       // 227: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),       // 228: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),          // 229: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),       // 230: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),        // 231: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),          // 232: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),           // 233: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),        // 234: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),         // 235: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),        // 236: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),           // 237: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),          // 238: sluice.v1.GetCallerRequest
-	(*ListLegacyRequest)(nil),         // 239: sluice.v1.ListLegacyRequest
-	(*TendDevicesResponse)(nil),       // 240: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),         // 241: sluice.v1.SignalJobResponse
-	(*FileList)(nil),                  // 242: sluice.v1.FileList
-	(*GetDiskUsageResponse)(nil),      // 243: sluice.v1.GetDiskUsageResponse
-	(*SaveDataSetResponse)(nil),       // 244: sluice.v1.SaveDataSetResponse
-	(*VisitReply)(nil),                // 245: sluice.v1.VisitReply
-	(*ReadJobFilesResponse)(nil),      // 246: sluice.v1.ReadJobFilesResponse
-	(*ApplyServiceResponse)(nil),      // 247: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),      // 248: sluice.v1.ListServicesResponse
-	(*Service)(nil),                   // 249: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),     // 250: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),               // 251: sluice.v1.Obligations
-	(*PolicyComparison)(nil),          // 252: sluice.v1.PolicyComparison
-	(*AnswerProgress)(nil),            // 253: sluice.v1.AnswerProgress
-	(*PlanAhead)(nil),                 // 254: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                  // 255: sluice.v1.JobPrice
-	(*RentPrices)(nil),                // 256: sluice.v1.RentPrices
-	(*Trend)(nil),                     // 257: sluice.v1.Trend
-	(*PlaceTrend)(nil),                // 258: sluice.v1.PlaceTrend
-	(*Dip)(nil),                       // 259: sluice.v1.Dip
-	(*PastIncidents)(nil),             // 260: sluice.v1.PastIncidents
-	(*Books)(nil),                     // 261: sluice.v1.Books
-	(*ListMonthsResponse)(nil),        // 262: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                     // 263: sluice.v1.Month
-	(*MonthReview)(nil),               // 264: sluice.v1.MonthReview
-	(*ImportPaymentsResponse)(nil),    // 265: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),      // 266: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),       // 267: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),             // 268: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),           // 269: sluice.v1.RepriceResponse
-	(*ListStatementsResponse)(nil),    // 270: sluice.v1.ListStatementsResponse
-	(*GiveCreditResponse)(nil),        // 271: sluice.v1.GiveCreditResponse
-	(*Bridge)(nil),                    // 272: sluice.v1.Bridge
-	(*TenantCosts)(nil),               // 273: sluice.v1.TenantCosts
-	(*BooksFile)(nil),                 // 274: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),        // 275: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),       // 276: sluice.v1.RevokeTokenResponse
-	(*ListUsersResponse)(nil),         // 277: sluice.v1.ListUsersResponse
-	(*UserDetails)(nil),               // 278: sluice.v1.UserDetails
-	(*UserRemoval)(nil),               // 279: sluice.v1.UserRemoval
-	(*Secret)(nil),                    // 280: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),       // 281: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),     // 282: sluice.v1.RotateSecretsResponse
-	(*ListReceiversResponse)(nil),     // 283: sluice.v1.ListReceiversResponse
-	(*Receiver)(nil),                  // 284: sluice.v1.Receiver
-	(*TestReceiverResponse)(nil),      // 285: sluice.v1.TestReceiverResponse
-	(*FindTelegramChatsResponse)(nil), // 286: sluice.v1.FindTelegramChatsResponse
-	(*TenantRemoval)(nil),             // 287: sluice.v1.TenantRemoval
-	(*ListIncidentsResponse)(nil),     // 288: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                  // 289: sluice.v1.Incident
-	(*ListAuditResponse)(nil),         // 290: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),                 // 291: sluice.v1.AuditHead
-	(*AuditVerification)(nil),         // 292: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),         // 293: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                     // 294: sluice.v1.Proof
-	(*Quarters)(nil),                  // 295: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),        // 296: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),       // 297: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),          // 298: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                    // 299: sluice.v1.Caller
-	(*ListLegacyResponse)(nil),        // 300: sluice.v1.ListLegacyResponse
+	(*ReplaceBoardRequest)(nil),       // 179: sluice.v1.ReplaceBoardRequest
+	(*SignalJobRequest)(nil),          // 180: sluice.v1.SignalJobRequest
+	(*ListJobFilesRequest)(nil),       // 181: sluice.v1.ListJobFilesRequest
+	(*DeleteJobFilesRequest)(nil),     // 182: sluice.v1.DeleteJobFilesRequest
+	(*GetDiskUsageRequest)(nil),       // 183: sluice.v1.GetDiskUsageRequest
+	(*SaveDataSetRequest)(nil),        // 184: sluice.v1.SaveDataSetRequest
+	(*Visit)(nil),                     // 185: sluice.v1.Visit
+	(*ReadJobFilesRequest)(nil),       // 186: sluice.v1.ReadJobFilesRequest
+	(*ListServicesRequest)(nil),       // 187: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),         // 188: sluice.v1.GetServiceRequest
+	(*ListEndpointsRequest)(nil),      // 189: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),     // 190: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),    // 191: sluice.v1.ComparePoliciesRequest
+	(*GetAnswerProgressRequest)(nil),  // 192: sluice.v1.GetAnswerProgressRequest
+	(*GetPlanAheadRequest)(nil),       // 193: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),           // 194: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),          // 195: sluice.v1.PriceRentRequest
+	(*GetTrendRequest)(nil),           // 196: sluice.v1.GetTrendRequest
+	(*PastRequest)(nil),               // 197: sluice.v1.PastRequest
+	(*GetBooksRequest)(nil),           // 198: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),         // 199: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),         // 200: sluice.v1.CloseMonthRequest
+	(*ReviewMonthRequest)(nil),        // 201: sluice.v1.ReviewMonthRequest
+	(*ImportPaymentsRequest)(nil),     // 202: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),       // 203: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),        // 204: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),         // 205: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),            // 206: sluice.v1.RepriceRequest
+	(*ListStatementsRequest)(nil),     // 207: sluice.v1.ListStatementsRequest
+	(*GiveCreditRequest)(nil),         // 208: sluice.v1.GiveCreditRequest
+	(*GetBridgeRequest)(nil),          // 209: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),     // 210: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),        // 211: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),         // 212: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),        // 213: sluice.v1.RevokeTokenRequest
+	(*ListUsersRequest)(nil),          // 214: sluice.v1.ListUsersRequest
+	(*GetUserRequest)(nil),            // 215: sluice.v1.GetUserRequest
+	(*RemoveUserRequest)(nil),         // 216: sluice.v1.RemoveUserRequest
+	(*SetSecretRequest)(nil),          // 217: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),        // 218: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),       // 219: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),      // 220: sluice.v1.RotateSecretsRequest
+	(*ListReceiversRequest)(nil),      // 221: sluice.v1.ListReceiversRequest
+	(*SetReceiverRequest)(nil),        // 222: sluice.v1.SetReceiverRequest
+	(*DeleteReceiverRequest)(nil),     // 223: sluice.v1.DeleteReceiverRequest
+	(*TestReceiverRequest)(nil),       // 224: sluice.v1.TestReceiverRequest
+	(*FindTelegramChatsRequest)(nil),  // 225: sluice.v1.FindTelegramChatsRequest
+	(*RemoveTenantRequest)(nil),       // 226: sluice.v1.RemoveTenantRequest
+	(*ListIncidentsRequest)(nil),      // 227: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),       // 228: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),       // 229: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),          // 230: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),       // 231: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),        // 232: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),          // 233: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),           // 234: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),        // 235: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),         // 236: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),        // 237: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),           // 238: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),          // 239: sluice.v1.GetCallerRequest
+	(*ListLegacyRequest)(nil),         // 240: sluice.v1.ListLegacyRequest
+	(*TendDevicesResponse)(nil),       // 241: sluice.v1.TendDevicesResponse
+	(*ReplaceBoardResponse)(nil),      // 242: sluice.v1.ReplaceBoardResponse
+	(*SignalJobResponse)(nil),         // 243: sluice.v1.SignalJobResponse
+	(*FileList)(nil),                  // 244: sluice.v1.FileList
+	(*GetDiskUsageResponse)(nil),      // 245: sluice.v1.GetDiskUsageResponse
+	(*SaveDataSetResponse)(nil),       // 246: sluice.v1.SaveDataSetResponse
+	(*VisitReply)(nil),                // 247: sluice.v1.VisitReply
+	(*ReadJobFilesResponse)(nil),      // 248: sluice.v1.ReadJobFilesResponse
+	(*ApplyServiceResponse)(nil),      // 249: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),      // 250: sluice.v1.ListServicesResponse
+	(*Service)(nil),                   // 251: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),     // 252: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),               // 253: sluice.v1.Obligations
+	(*PolicyComparison)(nil),          // 254: sluice.v1.PolicyComparison
+	(*AnswerProgress)(nil),            // 255: sluice.v1.AnswerProgress
+	(*PlanAhead)(nil),                 // 256: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                  // 257: sluice.v1.JobPrice
+	(*RentPrices)(nil),                // 258: sluice.v1.RentPrices
+	(*Trend)(nil),                     // 259: sluice.v1.Trend
+	(*PlaceTrend)(nil),                // 260: sluice.v1.PlaceTrend
+	(*Dip)(nil),                       // 261: sluice.v1.Dip
+	(*PastIncidents)(nil),             // 262: sluice.v1.PastIncidents
+	(*Books)(nil),                     // 263: sluice.v1.Books
+	(*ListMonthsResponse)(nil),        // 264: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                     // 265: sluice.v1.Month
+	(*MonthReview)(nil),               // 266: sluice.v1.MonthReview
+	(*ImportPaymentsResponse)(nil),    // 267: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),      // 268: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),       // 269: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),             // 270: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),           // 271: sluice.v1.RepriceResponse
+	(*ListStatementsResponse)(nil),    // 272: sluice.v1.ListStatementsResponse
+	(*GiveCreditResponse)(nil),        // 273: sluice.v1.GiveCreditResponse
+	(*Bridge)(nil),                    // 274: sluice.v1.Bridge
+	(*TenantCosts)(nil),               // 275: sluice.v1.TenantCosts
+	(*BooksFile)(nil),                 // 276: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),        // 277: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),       // 278: sluice.v1.RevokeTokenResponse
+	(*ListUsersResponse)(nil),         // 279: sluice.v1.ListUsersResponse
+	(*UserDetails)(nil),               // 280: sluice.v1.UserDetails
+	(*UserRemoval)(nil),               // 281: sluice.v1.UserRemoval
+	(*Secret)(nil),                    // 282: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),       // 283: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),     // 284: sluice.v1.RotateSecretsResponse
+	(*ListReceiversResponse)(nil),     // 285: sluice.v1.ListReceiversResponse
+	(*Receiver)(nil),                  // 286: sluice.v1.Receiver
+	(*TestReceiverResponse)(nil),      // 287: sluice.v1.TestReceiverResponse
+	(*FindTelegramChatsResponse)(nil), // 288: sluice.v1.FindTelegramChatsResponse
+	(*TenantRemoval)(nil),             // 289: sluice.v1.TenantRemoval
+	(*ListIncidentsResponse)(nil),     // 290: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                  // 291: sluice.v1.Incident
+	(*ListAuditResponse)(nil),         // 292: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),                 // 293: sluice.v1.AuditHead
+	(*AuditVerification)(nil),         // 294: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),         // 295: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                     // 296: sluice.v1.Proof
+	(*Quarters)(nil),                  // 297: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),        // 298: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),       // 299: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),          // 300: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                    // 301: sluice.v1.Caller
+	(*ListLegacyResponse)(nil),        // 302: sluice.v1.ListLegacyResponse
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -16559,213 +16562,215 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	43,  // 171: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
 	82,  // 172: sluice.v1.Operator.GpuLogs:input_type -> sluice.v1.GpuLogsRequest
 	178, // 173: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	53,  // 174: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	55,  // 175: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	57,  // 176: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	58,  // 177: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	59,  // 178: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	60,  // 179: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	61,  // 180: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	62,  // 181: sluice.v1.Operator.PreviewStops:input_type -> sluice.v1.PreviewStopsRequest
-	68,  // 182: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	63,  // 183: sluice.v1.Operator.ChangeJobs:input_type -> sluice.v1.ChangeJobsRequest
-	79,  // 184: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	179, // 185: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	180, // 186: sluice.v1.Operator.ListJobFiles:input_type -> sluice.v1.ListJobFilesRequest
-	181, // 187: sluice.v1.Operator.DeleteJobFiles:input_type -> sluice.v1.DeleteJobFilesRequest
-	182, // 188: sluice.v1.Operator.GetDiskUsage:input_type -> sluice.v1.GetDiskUsageRequest
-	183, // 189: sluice.v1.Operator.SaveDataSet:input_type -> sluice.v1.SaveDataSetRequest
-	184, // 190: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	185, // 191: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
-	184, // 192: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
-	167, // 193: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	168, // 194: sluice.v1.Operator.ScaleService:input_type -> sluice.v1.ScaleServiceRequest
-	186, // 195: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	187, // 196: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	169, // 197: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	188, // 198: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	84,  // 199: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	88,  // 200: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	34,  // 201: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	27,  // 202: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	30,  // 203: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	90,  // 204: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	102, // 205: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	189, // 206: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	190, // 207: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	191, // 208: sluice.v1.Operator.GetAnswerProgress:input_type -> sluice.v1.GetAnswerProgressRequest
-	192, // 209: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	193, // 210: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	194, // 211: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	103, // 212: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	106, // 213: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	108, // 214: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	115, // 215: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	120, // 216: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	124, // 217: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	195, // 218: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
-	196, // 219: sluice.v1.Operator.GetPlaceTrend:input_type -> sluice.v1.PastRequest
-	196, // 220: sluice.v1.Operator.ExplainDip:input_type -> sluice.v1.PastRequest
-	196, // 221: sluice.v1.Operator.ListPastIncidents:input_type -> sluice.v1.PastRequest
-	130, // 222: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	197, // 223: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	198, // 224: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	199, // 225: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	200, // 226: sluice.v1.Operator.ReviewMonth:input_type -> sluice.v1.ReviewMonthRequest
-	201, // 227: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	202, // 228: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	203, // 229: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	204, // 230: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	205, // 231: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	206, // 232: sluice.v1.Operator.ListStatements:input_type -> sluice.v1.ListStatementsRequest
-	207, // 233: sluice.v1.Operator.GiveCredit:input_type -> sluice.v1.GiveCreditRequest
-	208, // 234: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	209, // 235: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	210, // 236: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	137, // 237: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	142, // 238: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	99,  // 239: sluice.v1.Operator.CheckPool:input_type -> sluice.v1.CheckPoolRequest
-	48,  // 240: sluice.v1.Operator.AllowAccounts:input_type -> sluice.v1.AllowAccountsRequest
-	19,  // 241: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	22,  // 242: sluice.v1.Operator.ListCoins:input_type -> sluice.v1.ListCoinsRequest
-	144, // 243: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	211, // 244: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	212, // 245: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	213, // 246: sluice.v1.Operator.ListUsers:input_type -> sluice.v1.ListUsersRequest
-	214, // 247: sluice.v1.Operator.GetUser:input_type -> sluice.v1.GetUserRequest
-	215, // 248: sluice.v1.Operator.RemoveUser:input_type -> sluice.v1.RemoveUserRequest
-	216, // 249: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	217, // 250: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	218, // 251: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	219, // 252: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	220, // 253: sluice.v1.Operator.ListReceivers:input_type -> sluice.v1.ListReceiversRequest
-	221, // 254: sluice.v1.Operator.SetReceiver:input_type -> sluice.v1.SetReceiverRequest
-	222, // 255: sluice.v1.Operator.DeleteReceiver:input_type -> sluice.v1.DeleteReceiverRequest
-	223, // 256: sluice.v1.Operator.TestReceiver:input_type -> sluice.v1.TestReceiverRequest
-	224, // 257: sluice.v1.Operator.FindTelegramChats:input_type -> sluice.v1.FindTelegramChatsRequest
-	225, // 258: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	226, // 259: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	227, // 260: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	228, // 261: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	229, // 262: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	230, // 263: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	231, // 264: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	232, // 265: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	233, // 266: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	234, // 267: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	235, // 268: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	236, // 269: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	237, // 270: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	238, // 271: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	239, // 272: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	146, // 273: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 274: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	39,  // 275: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	44,  // 276: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	83,  // 277: sluice.v1.Operator.GpuLogs:output_type -> sluice.v1.GpuLogsResponse
-	240, // 278: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	54,  // 279: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	56,  // 280: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	71,  // 281: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	71,  // 282: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	71,  // 283: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	71,  // 284: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	71,  // 285: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	175, // 286: sluice.v1.Operator.PreviewStops:output_type -> sluice.v1.StopPreview
-	71,  // 287: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	65,  // 288: sluice.v1.Operator.ChangeJobs:output_type -> sluice.v1.ChangeJobsResponse
-	80,  // 289: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	241, // 290: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	242, // 291: sluice.v1.Operator.ListJobFiles:output_type -> sluice.v1.FileList
-	242, // 292: sluice.v1.Operator.DeleteJobFiles:output_type -> sluice.v1.FileList
-	243, // 293: sluice.v1.Operator.GetDiskUsage:output_type -> sluice.v1.GetDiskUsageResponse
-	244, // 294: sluice.v1.Operator.SaveDataSet:output_type -> sluice.v1.SaveDataSetResponse
-	245, // 295: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	246, // 296: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
-	245, // 297: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
-	247, // 298: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	247, // 299: sluice.v1.Operator.ScaleService:output_type -> sluice.v1.ApplyServiceResponse
-	248, // 300: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	249, // 301: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	249, // 302: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	250, // 303: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	85,  // 304: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	89,  // 305: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	35,  // 306: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	29,  // 307: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	31,  // 308: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	91,  // 309: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	110, // 310: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	251, // 311: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	252, // 312: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	253, // 313: sluice.v1.Operator.GetAnswerProgress:output_type -> sluice.v1.AnswerProgress
-	254, // 314: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	255, // 315: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	256, // 316: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	104, // 317: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	107, // 318: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	104, // 319: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	116, // 320: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	121, // 321: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	125, // 322: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	257, // 323: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
-	258, // 324: sluice.v1.Operator.GetPlaceTrend:output_type -> sluice.v1.PlaceTrend
-	259, // 325: sluice.v1.Operator.ExplainDip:output_type -> sluice.v1.Dip
-	260, // 326: sluice.v1.Operator.ListPastIncidents:output_type -> sluice.v1.PastIncidents
-	131, // 327: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	261, // 328: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	262, // 329: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	263, // 330: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	264, // 331: sluice.v1.Operator.ReviewMonth:output_type -> sluice.v1.MonthReview
-	265, // 332: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	266, // 333: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	267, // 334: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	268, // 335: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	269, // 336: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	270, // 337: sluice.v1.Operator.ListStatements:output_type -> sluice.v1.ListStatementsResponse
-	271, // 338: sluice.v1.Operator.GiveCredit:output_type -> sluice.v1.GiveCreditResponse
-	272, // 339: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	273, // 340: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	274, // 341: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	138, // 342: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	143, // 343: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	100, // 344: sluice.v1.Operator.CheckPool:output_type -> sluice.v1.CheckPoolResponse
-	49,  // 345: sluice.v1.Operator.AllowAccounts:output_type -> sluice.v1.AllowAccountsResponse
-	20,  // 346: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	23,  // 347: sluice.v1.Operator.ListCoins:output_type -> sluice.v1.ListCoinsResponse
-	145, // 348: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	275, // 349: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	276, // 350: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	277, // 351: sluice.v1.Operator.ListUsers:output_type -> sluice.v1.ListUsersResponse
-	278, // 352: sluice.v1.Operator.GetUser:output_type -> sluice.v1.UserDetails
-	279, // 353: sluice.v1.Operator.RemoveUser:output_type -> sluice.v1.UserRemoval
-	280, // 354: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	281, // 355: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	280, // 356: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	282, // 357: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	283, // 358: sluice.v1.Operator.ListReceivers:output_type -> sluice.v1.ListReceiversResponse
-	284, // 359: sluice.v1.Operator.SetReceiver:output_type -> sluice.v1.Receiver
-	284, // 360: sluice.v1.Operator.DeleteReceiver:output_type -> sluice.v1.Receiver
-	285, // 361: sluice.v1.Operator.TestReceiver:output_type -> sluice.v1.TestReceiverResponse
-	286, // 362: sluice.v1.Operator.FindTelegramChats:output_type -> sluice.v1.FindTelegramChatsResponse
-	287, // 363: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	288, // 364: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	289, // 365: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	289, // 366: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	290, // 367: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	291, // 368: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	292, // 369: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	293, // 370: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	294, // 371: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	295, // 372: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	296, // 373: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	297, // 374: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	298, // 375: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	299, // 376: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	300, // 377: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	147, // 378: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	274, // [274:379] is the sub-list for method output_type
-	169, // [169:274] is the sub-list for method input_type
+	179, // 174: sluice.v1.Operator.ReplaceBoard:input_type -> sluice.v1.ReplaceBoardRequest
+	53,  // 175: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	55,  // 176: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	57,  // 177: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	58,  // 178: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	59,  // 179: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	60,  // 180: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	61,  // 181: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	62,  // 182: sluice.v1.Operator.PreviewStops:input_type -> sluice.v1.PreviewStopsRequest
+	68,  // 183: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	63,  // 184: sluice.v1.Operator.ChangeJobs:input_type -> sluice.v1.ChangeJobsRequest
+	79,  // 185: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	180, // 186: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	181, // 187: sluice.v1.Operator.ListJobFiles:input_type -> sluice.v1.ListJobFilesRequest
+	182, // 188: sluice.v1.Operator.DeleteJobFiles:input_type -> sluice.v1.DeleteJobFilesRequest
+	183, // 189: sluice.v1.Operator.GetDiskUsage:input_type -> sluice.v1.GetDiskUsageRequest
+	184, // 190: sluice.v1.Operator.SaveDataSet:input_type -> sluice.v1.SaveDataSetRequest
+	185, // 191: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	186, // 192: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
+	185, // 193: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
+	167, // 194: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	168, // 195: sluice.v1.Operator.ScaleService:input_type -> sluice.v1.ScaleServiceRequest
+	187, // 196: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	188, // 197: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	169, // 198: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	189, // 199: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	84,  // 200: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	88,  // 201: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	34,  // 202: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	27,  // 203: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	30,  // 204: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	90,  // 205: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	102, // 206: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	190, // 207: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	191, // 208: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	192, // 209: sluice.v1.Operator.GetAnswerProgress:input_type -> sluice.v1.GetAnswerProgressRequest
+	193, // 210: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	194, // 211: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	195, // 212: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	103, // 213: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	106, // 214: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	108, // 215: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	115, // 216: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	120, // 217: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	124, // 218: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	196, // 219: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
+	197, // 220: sluice.v1.Operator.GetPlaceTrend:input_type -> sluice.v1.PastRequest
+	197, // 221: sluice.v1.Operator.ExplainDip:input_type -> sluice.v1.PastRequest
+	197, // 222: sluice.v1.Operator.ListPastIncidents:input_type -> sluice.v1.PastRequest
+	130, // 223: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	198, // 224: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	199, // 225: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	200, // 226: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	201, // 227: sluice.v1.Operator.ReviewMonth:input_type -> sluice.v1.ReviewMonthRequest
+	202, // 228: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	203, // 229: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	204, // 230: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	205, // 231: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	206, // 232: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	207, // 233: sluice.v1.Operator.ListStatements:input_type -> sluice.v1.ListStatementsRequest
+	208, // 234: sluice.v1.Operator.GiveCredit:input_type -> sluice.v1.GiveCreditRequest
+	209, // 235: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	210, // 236: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	211, // 237: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	137, // 238: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	142, // 239: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	99,  // 240: sluice.v1.Operator.CheckPool:input_type -> sluice.v1.CheckPoolRequest
+	48,  // 241: sluice.v1.Operator.AllowAccounts:input_type -> sluice.v1.AllowAccountsRequest
+	19,  // 242: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	22,  // 243: sluice.v1.Operator.ListCoins:input_type -> sluice.v1.ListCoinsRequest
+	144, // 244: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	212, // 245: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	213, // 246: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	214, // 247: sluice.v1.Operator.ListUsers:input_type -> sluice.v1.ListUsersRequest
+	215, // 248: sluice.v1.Operator.GetUser:input_type -> sluice.v1.GetUserRequest
+	216, // 249: sluice.v1.Operator.RemoveUser:input_type -> sluice.v1.RemoveUserRequest
+	217, // 250: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	218, // 251: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	219, // 252: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	220, // 253: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	221, // 254: sluice.v1.Operator.ListReceivers:input_type -> sluice.v1.ListReceiversRequest
+	222, // 255: sluice.v1.Operator.SetReceiver:input_type -> sluice.v1.SetReceiverRequest
+	223, // 256: sluice.v1.Operator.DeleteReceiver:input_type -> sluice.v1.DeleteReceiverRequest
+	224, // 257: sluice.v1.Operator.TestReceiver:input_type -> sluice.v1.TestReceiverRequest
+	225, // 258: sluice.v1.Operator.FindTelegramChats:input_type -> sluice.v1.FindTelegramChatsRequest
+	226, // 259: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	227, // 260: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	228, // 261: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	229, // 262: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	230, // 263: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	231, // 264: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	232, // 265: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	233, // 266: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	234, // 267: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	235, // 268: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	236, // 269: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	237, // 270: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	238, // 271: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	239, // 272: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	240, // 273: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	146, // 274: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 275: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	39,  // 276: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	44,  // 277: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	83,  // 278: sluice.v1.Operator.GpuLogs:output_type -> sluice.v1.GpuLogsResponse
+	241, // 279: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	242, // 280: sluice.v1.Operator.ReplaceBoard:output_type -> sluice.v1.ReplaceBoardResponse
+	54,  // 281: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	56,  // 282: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	71,  // 283: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	71,  // 284: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	71,  // 285: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	71,  // 286: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	71,  // 287: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	175, // 288: sluice.v1.Operator.PreviewStops:output_type -> sluice.v1.StopPreview
+	71,  // 289: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	65,  // 290: sluice.v1.Operator.ChangeJobs:output_type -> sluice.v1.ChangeJobsResponse
+	80,  // 291: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	243, // 292: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	244, // 293: sluice.v1.Operator.ListJobFiles:output_type -> sluice.v1.FileList
+	244, // 294: sluice.v1.Operator.DeleteJobFiles:output_type -> sluice.v1.FileList
+	245, // 295: sluice.v1.Operator.GetDiskUsage:output_type -> sluice.v1.GetDiskUsageResponse
+	246, // 296: sluice.v1.Operator.SaveDataSet:output_type -> sluice.v1.SaveDataSetResponse
+	247, // 297: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	248, // 298: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
+	247, // 299: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
+	249, // 300: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	249, // 301: sluice.v1.Operator.ScaleService:output_type -> sluice.v1.ApplyServiceResponse
+	250, // 302: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	251, // 303: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	251, // 304: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	252, // 305: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	85,  // 306: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	89,  // 307: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	35,  // 308: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	29,  // 309: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	31,  // 310: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	91,  // 311: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	110, // 312: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	253, // 313: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	254, // 314: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	255, // 315: sluice.v1.Operator.GetAnswerProgress:output_type -> sluice.v1.AnswerProgress
+	256, // 316: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	257, // 317: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	258, // 318: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	104, // 319: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	107, // 320: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	104, // 321: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	116, // 322: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	121, // 323: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	125, // 324: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	259, // 325: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
+	260, // 326: sluice.v1.Operator.GetPlaceTrend:output_type -> sluice.v1.PlaceTrend
+	261, // 327: sluice.v1.Operator.ExplainDip:output_type -> sluice.v1.Dip
+	262, // 328: sluice.v1.Operator.ListPastIncidents:output_type -> sluice.v1.PastIncidents
+	131, // 329: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	263, // 330: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	264, // 331: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	265, // 332: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	266, // 333: sluice.v1.Operator.ReviewMonth:output_type -> sluice.v1.MonthReview
+	267, // 334: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	268, // 335: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	269, // 336: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	270, // 337: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	271, // 338: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	272, // 339: sluice.v1.Operator.ListStatements:output_type -> sluice.v1.ListStatementsResponse
+	273, // 340: sluice.v1.Operator.GiveCredit:output_type -> sluice.v1.GiveCreditResponse
+	274, // 341: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	275, // 342: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	276, // 343: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	138, // 344: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	143, // 345: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	100, // 346: sluice.v1.Operator.CheckPool:output_type -> sluice.v1.CheckPoolResponse
+	49,  // 347: sluice.v1.Operator.AllowAccounts:output_type -> sluice.v1.AllowAccountsResponse
+	20,  // 348: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	23,  // 349: sluice.v1.Operator.ListCoins:output_type -> sluice.v1.ListCoinsResponse
+	145, // 350: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	277, // 351: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	278, // 352: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	279, // 353: sluice.v1.Operator.ListUsers:output_type -> sluice.v1.ListUsersResponse
+	280, // 354: sluice.v1.Operator.GetUser:output_type -> sluice.v1.UserDetails
+	281, // 355: sluice.v1.Operator.RemoveUser:output_type -> sluice.v1.UserRemoval
+	282, // 356: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	283, // 357: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	282, // 358: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	284, // 359: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	285, // 360: sluice.v1.Operator.ListReceivers:output_type -> sluice.v1.ListReceiversResponse
+	286, // 361: sluice.v1.Operator.SetReceiver:output_type -> sluice.v1.Receiver
+	286, // 362: sluice.v1.Operator.DeleteReceiver:output_type -> sluice.v1.Receiver
+	287, // 363: sluice.v1.Operator.TestReceiver:output_type -> sluice.v1.TestReceiverResponse
+	288, // 364: sluice.v1.Operator.FindTelegramChats:output_type -> sluice.v1.FindTelegramChatsResponse
+	289, // 365: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	290, // 366: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	291, // 367: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	291, // 368: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	292, // 369: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	293, // 370: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	294, // 371: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	295, // 372: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	296, // 373: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	297, // 374: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	298, // 375: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	299, // 376: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	300, // 377: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	301, // 378: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	302, // 379: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	147, // 380: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	275, // [275:381] is the sub-list for method output_type
+	169, // [169:275] is the sub-list for method input_type
 	169, // [169:169] is the sub-list for extension type_name
 	169, // [169:169] is the sub-list for extension extendee
 	0,   // [0:169] is the sub-list for field type_name
