@@ -46,6 +46,9 @@ const (
 	steerEvery = 15 * time.Second
 )
 
+// ownersAccount is the account with which a machine comes. No Pool has it.
+const ownersAccount = "owner"
+
 // install gives a machine its owner's pools. It has worked for them since long before the run.
 func (m *machine) install(miner string, pools ...workload.PoolName) {
 	m.firmware, m.started = &firmware{slots: m.slotsFor(miner, pools)}, -24*time.Hour
@@ -56,7 +59,7 @@ func (m *machine) slotsFor(miner string, pools []workload.PoolName) (slots []wor
 	for _, name := range pools {
 		coin := w.pools[name].coin
 		slots = append(slots, workload.MineOrder{Coin: coin, Algorithm: w.coins[coin].algorithm, Pool: name, Miner: miner,
-			Wallet: "the owner's worker", Endpoints: []string{endpointOf(name)}})
+			Wallet: ownersAccount, Endpoints: []string{endpointOf(name)}})
 	}
 	return slots
 }

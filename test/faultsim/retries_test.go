@@ -18,7 +18,7 @@ func lockedHall(t *testing.T, documents ...string) (miningHall, *machine) {
 	m := h.asics.machines[0]
 	m.firmware.locked = true
 	m.firmware.slots[0].Wallet = h.store.Set().Wallet("w-btc").Address
-	for _, text := range documents {
+	for _, text := range append(documents, allowsOwner) {
 		h.write(text)
 	}
 	h.start()

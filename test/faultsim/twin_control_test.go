@@ -22,6 +22,9 @@ func siteWith(keys string) string {
 	return "{kind: Site, name: north, zone: UTC, tariff: flat, power: {cooling: {pue: 1}}, adopt: all, " + keys + "}"
 }
 
+// allowsOwner keeps the account with which the machines come from raising an incident.
+const allowsOwner = "{kind: Cluster, name: default, currency: USD, accounts: [" + ownersAccount + "]}"
+
 const shortBan = `{kind: Calendar, name: ban, forbids: [mine], window: {hours: "00:10-00:15"}}`
 
 // wantTrueFigures compares the list of devices with what the ASICs do.
@@ -51,6 +54,7 @@ func TestAHallGoesFromWatchToFullAndBackWithoutARestart(t *testing.T) {
 		m.firmware.slots[0].Wallet = h.store.Set().Wallet("w-btc").Address
 	}
 	h.write(siteWith("control: watch"))
+	h.write(allowsOwner)
 	h.start()
 	for _, level := range []string{"watch", "power", "full", "power", "watch", "full", "watch"} {
 		h.write(siteWith("control: " + level))
@@ -64,7 +68,7 @@ func TestAHallGoesFromWatchToFullAndBackWithoutARestart(t *testing.T) {
 
 func TestABanAtEachLevelOfControl(t *testing.T) {
 	for level, sleeps := range map[string]bool{"watch": false, "power": true} {
-		h := runningHall(t, twoASICs(false), siteWith("control: "+level), shortBan)
+		h := runningHall(t, twoASICs(false), siteWith("control: "+level), shortBan, allowsOwner)
 		m := h.asics.machines[0]
 		h.playUntil(10 * time.Minute)
 		expect.Equal(t, level+": asleep", m.sleeps(), sleeps)
@@ -77,6 +81,7 @@ func TestABanAtEachLevelOfControl(t *testing.T) {
 
 func TestOthersMakeRoomForAWatchedMachine(t *testing.T) {
 	h := newMiningHall(t, 1, twoASICs(false))
+	h.write(allowsOwner)
 	watched, other := h.asics.machines[0], h.asics.machines[1]
 	watched.device.Seat.MAC = "02:00:00:00:00:01"
 	capAt := func(limit string) {
@@ -92,7 +97,7 @@ func TestOthersMakeRoomForAWatchedMachine(t *testing.T) {
 }
 
 func TestAWatchedMachineHasItsFaultsNamed(t *testing.T) {
-	h := runningHall(t, twoASICs(false), siteWith("control: watch, rebootAsics: true"))
+	h := runningHall(t, twoASICs(false), siteWith("control: watch, rebootAsics: true"), allowsOwner)
 	hung, weak := h.asics.machines[0], h.asics.machines[1]
 	hung.hung, weak.lacksBoard = true, true
 	h.playFor(25 * time.Minute)
@@ -116,7 +121,7 @@ func TestATechniciansSleepStandsUntilARelease(t *testing.T) {
 }
 
 func TestSluiceStopsFightingASecondManager(t *testing.T) {
-	h := runningHall(t, twoASICs(false), `{kind: Calendar, name: ban, forbids: [mine], window: {hours: "01:00-01:05"}}`)
+	h := runningHall(t, twoASICs(false), allowsOwner, `{kind: Calendar, name: ban, forbids: [mine], window: {hours: "01:00-01:05"}}`)
 	m := h.asics.machines[0]
 	h.contests(m, h.next(2*time.Hour))
 	h.await("the first change is recorded", 4*time.Minute, func() bool { return m.record().Code == workload.FaultUndone })

@@ -47,7 +47,7 @@ func (p *Payees) intrudes(payee Payee, slot int) bool {
 // startAccountLists checks the ASICs of an upgraded cluster by the lists, and excuses their present slots.
 func (s *State) startAccountLists() {
 	for _, id := range s.DeviceIDs() {
-		if d := s.Devices.At(id); d.Driver == workload.DriverNetMiner || d.Driver == workload.DriverObserved {
+		if d := s.Devices.At(id); d.IsNetworkASIC() {
 			d.PredatesLists = true
 			s.put(d)
 		}
