@@ -121,7 +121,7 @@ func TestATechniciansSleepStandsUntilARelease(t *testing.T) {
 }
 
 func TestSluiceStopsFightingASecondManager(t *testing.T) {
-	h := runningHall(t, twoASICs(false), allowsOwner, `{kind: Calendar, name: ban, forbids: [mine], window: {hours: "01:00-01:05"}}`)
+	h := runningHall(t, twoASICs(false), `{kind: Calendar, name: ban, forbids: [mine], window: {hours: "01:00-01:05"}}`)
 	m := h.asics.machines[0]
 	h.contests(m, h.next(2*time.Hour))
 	h.await("the first change is recorded", 4*time.Minute, func() bool { return m.record().Code == workload.FaultUndone })
@@ -129,7 +129,7 @@ func TestSluiceStopsFightingASecondManager(t *testing.T) {
 	before := m.starts
 	h.playUntil(59 * time.Minute)
 	expect.Equal(t, "further starts", m.starts-before, 0)
-	expect.Equal(t, "incidents", h.incidentKinds(), []incident.Kind{incident.DoesNotObey})
+	expect.Equal(t, "incidents", h.incidentKinds(), []incident.Kind{incident.Payout, incident.DoesNotObey})
 	h.playUntil(time.Hour)
 	expect.Equal(t, "asleep in a ban", m.sleeps(), true)
 }
