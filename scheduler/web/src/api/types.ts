@@ -93,6 +93,10 @@ export interface TendedDevice { id: string; error: string }
 export const TendedDevice: TendedDevice = { id: '', error: '' };
 export interface TendDevicesResponse { devices: TendedDevice[] }
 export const TendDevicesResponse: TendDevicesResponse = { devices: [TendedDevice] };
+export interface ReplaceBoardRequest { device: string; board: string; dry_run: boolean; because: string }
+export const ReplaceBoardRequest: ReplaceBoardRequest = { device: '', board: '', dry_run: false, because: '' };
+export interface ReplaceBoardResponse { device: string; mac: string; former_mac: string; owner: string; connected: boolean; forgotten: string[]; edited: string[]; notes: string[]; needs_approval: boolean; proposal: string; unchanged: boolean; index: number }
+export const ReplaceBoardResponse: ReplaceBoardResponse = { device: '', mac: '', former_mac: '', owner: '', connected: false, forgotten: [], edited: [], notes: [], needs_approval: false, proposal: '', unchanged: false, index: 0 };
 export interface SubmitJobRequest { document: string; file: string; request_id: string; dry_run: boolean; from_job: string; from_attempt: number; expected: boolean }
 export const SubmitJobRequest: SubmitJobRequest = { document: '', file: '', request_id: '', dry_run: false, from_job: '', from_attempt: 0, expected: false };
 export interface Reason { code: string; text: string; figures: Figure[] }
