@@ -44,7 +44,7 @@ func (m *Miner) confirm(ctx context.Context, lowersPower bool) error {
 	if slices.Contains(report.Names(""), m.UUID) {
 		return nil
 	}
-	if _, byMAC := parse.MAC(strings.TrimPrefix(m.UUID, "asic-")); (report.MAC != "" && byMAC) || (report.Serial != "" && !byMAC) {
+	if _, byMAC := MACOf(m.UUID); (report.MAC != "" && byMAC) || (report.Serial != "" && !byMAC) {
 		return another
 	}
 	id, identifyErr := Identify(ctx, m.Host, m.Ports)
@@ -53,8 +53,10 @@ func (m *Miner) confirm(ctx context.Context, lowersPower bool) error {
 		return identifyErr
 	case id.Family != m.Identity.Family:
 		return another
-	case lowersPower || loginDenied: // If the login is refused, the command that follows fails with that error.
+	case lowersPower:
 		return nil
+	case loginDenied:
+		return err
 	}
 	return errors.Join(workload.Errorf(workload.Unavailable, "cannot confirm the identity of miner %s", m.Host), err)
 }
@@ -106,6 +108,9 @@ func (m *Miner) Clone() *Miner {
 	other.UUID, other.Memory, other.Log = m.UUID, m.Memory, m.Log
 	return other
 }
+
+// MACOf returns the MAC in a UUID, and reports whether the miner is named by one.
+func MACOf(uuid string) (string, bool) { return parse.MAC(strings.TrimPrefix(uuid, "asic-")) }
 
 // AddressPrefix begins the UUID of a miner that is named by its address, because its MAC is unknown or
 // is shared with another miner.
