@@ -2,9 +2,22 @@ package runner
 
 import (
 	"os"
+	"path/filepath"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
 )
+
+// Environments returns the environment of each run that has a directory in root.
+func Environments(root string) (all [][]string) {
+	entries, _ := os.ReadDir(root) // A new agent has no such directory.
+	for _, e := range entries {
+		var spec shim.Spec
+		if shim.ReadJSON(filepath.Join(root, e.Name()), shim.SpecFile, &spec) == nil {
+			all = append(all, spec.Env)
+		}
+	}
+	return all
+}
 
 // LiveMetas returns the metadata of each run that Adopt may find alive. It changes nothing.
 func (r *Runner) LiveMetas() (metas [][]byte) {

@@ -91,7 +91,9 @@ func Command(a *command.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		network, err := startMinerDrivers(miners, reach, fleet.Config{Log: log, Places: where, Memory: agentSettingsStore(conf.DataDir)})
+		runs := filepath.Join(conf.DataDir, "runs")
+		formerRuns := func() [][]string { return runner.Environments(runs) }
+		network, err := startMinerDrivers(miners, reach, fleet.Config{Log: log, Places: where, Memory: agentSettingsStore(conf.DataDir), FormerRuns: formerRuns})
 		if err != nil {
 			return err
 		}

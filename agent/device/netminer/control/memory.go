@@ -27,6 +27,40 @@ func MemoryIn(dataDir string) Memory { return Memory(filepath.Join(dataDir, "min
 // Of returns the directory of one miner.
 func (m Memory) Of(uuid string) string { return filepath.Join(string(m), parse.SafeName(uuid)) }
 
+// UUIDs lists the miners that have a directory.
+func (m Memory) UUIDs() (uuids []string) {
+	entries, _ := os.ReadDir(string(m)) // Unwatched reports a missing directory.
+	for _, entry := range entries {
+		if entry.IsDir() {
+			uuids = append(uuids, entry.Name())
+		}
+	}
+	return uuids
+}
+
+// Save writes a value that belongs to no single miner.
+func (m Memory) Save(name string, value any) error {
+	data, err := json.Marshal(value)
+	if m == "" || err != nil {
+		return err
+	}
+	return writeIfChanged(filepath.Join(string(m), name), data)
+}
+
+// Load decodes the value that Save has written. If there is none, it changes nothing.
+func (m Memory) Load(name string, into any) error {
+	if m == "" {
+		return nil
+	}
+	data, err := os.ReadFile(filepath.Join(string(m), name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return json.Unmarshal(data, into)
+}
+
 // These are the keys under which Memory saves the state of a miner.
 const (
 	ModeFact  = "mode"  // It holds the mode in which a stock Antminer was last awake.
@@ -129,12 +163,11 @@ func (m *Miner) isReleased() bool {
 
 // Unreleased names the miners whose original pools are still replaced.
 func (m Memory) Unreleased() (names []string) {
-	entries, _ := os.ReadDir(string(m)) // Unwatched reports a missing directory.
-	for _, entry := range entries {
+	for _, uuid := range m.UUIDs() {
 		var own savedPools
-		data, err := os.ReadFile(filepath.Join(string(m), entry.Name(), poolsFact+".json"))
+		data, err := os.ReadFile(filepath.Join(string(m), uuid, poolsFact+".json"))
 		if err == nil && json.Unmarshal(data, &own) == nil && !own.Released {
-			names = append(names, entry.Name())
+			names = append(names, uuid)
 		}
 	}
 	return names

@@ -95,6 +95,8 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 		dev.UUID = name
 		if k.duplicateOf != "" {
 			dev.Note = "answers with the same MAC as " + k.duplicateOf + "; it is known by its address"
+		} else if k.isAssumed() && k.err == nil && isComplete(&k.report) {
+			dev.Note = cmp.Or(dev.Note, "does not show its MAC; the last known one is assumed")
 		}
 		dev.Driver, dev.Seat = d.Name(), d.fleet.config.Places.For(k.addr, k.report.MAC)
 		if k.err != nil && k.displacedAt.IsZero() && d.fleet.config.Now().Sub(k.readAt) > failingAfter {

@@ -25,6 +25,9 @@ type Config struct {
 	Ports    control.Ports
 	Logins   control.Logins
 	Places   Places
+	// FormerRuns is optional. It returns the environments of the runs in the agent's data directory. They have
+	// the miners' addresses if Memory lacks them, as after an upgrade.
+	FormerRuns func() [][]string
 	// ScanEvery is the interval between scans of the addresses without a known miner. PollEvery is the
 	// interval between readings of a miner, which grows in a large, steady fleet.
 	ScanEvery time.Duration // The default is 30 s to 10 min, by the number of addresses.
@@ -43,6 +46,7 @@ type Fleet struct {
 	slots           requestSemaphores
 	wakeup          chan struct{} // It wakes the loop when a miner is due early.
 	settled, joined chan struct{} // They signal that a miner has started or stopped hashing, and that a new one was found.
+	sighted         chan struct{} // It signals that the sightings differ from those on disk.
 
 	mu            sync.Mutex
 	closed        bool
@@ -52,6 +56,7 @@ type Fleet struct {
 	unusableAddrs map[netip.Addr]string  // These addresses have no usable miner, for the given reason.
 	expected      map[netip.Addr]bool
 	slotsByUUID   map[string]workload.PoolSlots // This lacks the miners that have not shown their pools.
+	sightings     map[string]sighting           // The keys are MACs.
 }
 
 // minerEntry is the state of the miner at one address.
@@ -83,6 +88,9 @@ type minerEntry struct {
 
 	arrived       time.Time // This is when the miner got its UUID, or answered again after a long outage.
 	macSeenAt     time.Time // The latest reading that included the MAC began at this time.
+	identifiedAt  time.Time // The latest full reading began at this time.
+	evidence      evidence  // That reading counts as the named machine's for this reason.
+	doubtSince    time.Time // The readings since this time fit a machine that another entry has, and were dropped.
 	needsIdentity bool      // The next reading must be a full one, to identify the miner.
 	familyChanged bool      // A different firmware family has answered at the address since the last report.
 	displacedAt   time.Time // Another miner took the address at this time.
@@ -113,6 +121,7 @@ func Start(config Config) *Fleet {
 	f := &Fleet{config: config, cancel: cancel, ready: make(chan struct{}), slots: newSlots(), wakeup: make(chan struct{}, 1),
 		settled: make(chan struct{}, 1), joined: make(chan struct{}, 1), unusableAddrs: map[netip.Addr]string{}, entries: map[netip.Addr]*minerEntry{}, byUUID: map[string][]*minerEntry{},
 		displaced: map[string]*minerEntry{}, expected: map[netip.Addr]bool{}, slotsByUUID: map[string]workload.PoolSlots{}}
+	f.sighted = make(chan struct{}, 1)
 	for _, addr := range config.Expected {
 		f.expected[addr] = true
 	}
@@ -124,8 +133,10 @@ func Start(config Config) *Fleet {
 				config.Log.Warn("cannot record the miners' addresses", "error", err)
 			}
 		}
+		f.loadSightings()
 		f.run(ctx)
 	})
+	f.done.Go(func() { f.saveSightings(ctx) })
 	return f
 }
 
@@ -199,10 +210,6 @@ func (f *Fleet) addrsToScan() []netip.Addr {
 	}
 	return open
 }
-
-// macTimeout is how long to wait for a miner's MAC before its UUID is derived from its address. A shorter wait
-// could list one miner twice, but a miner that appears while mining is banned must sleep within a minute.
-const macTimeout = 30 * time.Second
 
 // notify signals a channel without blocking. One pending signal is enough.
 func notify(to chan struct{}) {
@@ -284,9 +291,14 @@ func (f *Fleet) listEntries() []minerEntry {
 	return out
 }
 
-// recordReading stores the report or the error of one poll in the miner's entry. fullReadStart is when a full
-// reading began, which asks for the MAC. It is zero for a partial reading.
-func (f *Fleet) recordReading(k *minerEntry, report parse.Report, err error, fullReadStart time.Time) {
+// fullReading describes a reading that has asked for the MAC. It is zero for a partial reading.
+type fullReading struct {
+	began    time.Time
+	evidence evidence
+}
+
+// recordReading stores the report or the error of one poll in the miner's entry.
+func (f *Fleet) recordReading(k *minerEntry, report parse.Report, err error, full fullReading) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.entries[k.addr] != k {
@@ -294,6 +306,7 @@ func (f *Fleet) recordReading(k *minerEntry, report parse.Report, err error, ful
 	}
 	wasFailing := k.err != nil
 	k.err = err
+	k.doubtSince = time.Time{}
 	if err != nil {
 		f.forgetIfMoved(k)
 		if k.uuid == "" {
@@ -306,31 +319,34 @@ func (f *Fleet) recordReading(k *minerEntry, report parse.Report, err error, ful
 		f.markDisplaced(k)
 	}
 	k.familyChanged = false
-	if report.MAC != "" && !fullReadStart.IsZero() {
-		k.macSeenAt = fullReadStart
+	isFull := !full.began.IsZero()
+	if isFull {
+		k.identifiedAt = full.began
+		k.evidence = full.evidence
+	}
+	if full.evidence == byMAC {
+		k.macSeenAt = full.began
 	}
 	wasHashing, wasAsleep := k.report.MayHash(), k.report.State == parse.StateAsleep
-	if report.MAC == "" && k.uuid != "" {
+	if isFull && full.evidence != byMAC && k.uuid != "" {
 		report.FillIdentity(&k.report)
 	}
 	if now := f.config.Now(); wasFailing && now.Sub(k.readAt) > rejoinAfter {
 		k.arrived = now
 	}
 	k.report, k.readAt = report, f.config.Now()
-	// An unanswered query may be the one that returns the MAC, so the UUID is not assigned until macTimeout.
-	if report.MAC == "" && report.Missed && k.uuid == "" {
-		if k.noMACSince.IsZero() {
-			k.noMACSince = k.readAt
-		}
-		if k.readAt.Sub(k.noMACSince) < macTimeout {
-			return
-		}
+	if k.awaitsMAC(&report, full.began) {
+		k.noMACSince = cmp.Or(k.noMACSince, full.began)
+		return
 	}
 	// A miner that reports its MAC only sometimes keeps its UUID.
 	if uuid := report.UUID(k.addr.String()); k.uuid == "" || (report.MAC != "" && uuid != k.uuid) {
 		f.assignUUID(k, uuid)
 	}
 	f.detectDuplicates(k)
+	if isFull {
+		f.recordSighting(k)
+	}
 	k.sleep.recordReport(&report, k.readAt)
 	if wasHashing != report.MayHash() || wasAsleep != (report.State == parse.StateAsleep) {
 		notify(f.settled)

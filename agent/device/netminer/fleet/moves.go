@@ -53,9 +53,10 @@ func (k *minerEntry) listedUUID() string {
 	return k.uuid
 }
 
-// isOtherMiner reports whether a report comes from a different miner than the entry's.
+// isOtherMiner reports whether a report comes from a different miner than the entry's. A report of the entry's miner has
+// its MAC, at least by assumption.
 func (k *minerEntry) isOtherMiner(r *parse.Report) bool {
-	if r.MAC != "" && k.report.MAC != "" {
+	if k.report.MAC != "" {
 		return r.MAC != k.report.MAC
 	}
 	return (r.Serial != "" && k.report.Serial != "" && r.Serial != k.report.Serial) || (k.familyChanged && r.MAC == "")

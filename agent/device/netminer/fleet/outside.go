@@ -67,6 +67,9 @@ func (f *Fleet) authorOf(k *minerEntry, report *parse.Report) (m *control.Miner,
 		m.UUID = report.UUID(k.addr.String())
 		return m, false
 	}
+	if k.report.MAC == "" && report.MAC != "" { // The report is about to rename the miner.
+		m.UUID = report.UUID("")
+	}
 	return m, k.sleep.wasControlled || k.sleep.slept
 }
 

@@ -157,18 +157,18 @@ func (f *Fleet) pollMiner(ctx context.Context, k *minerEntry) {
 	} else if report, same := miner.Refresh(ctx, &before, steady, pools); same {
 		f.recordOutside(k, &report, ownedBefore)
 		f.recordSlots(k, &report)
-		f.recordReading(k, report, nil, time.Time{})
+		f.recordReading(k, report, nil, fullReading{})
 		f.mu.Lock()
 		k.refreshes++
 	} else {
-		report, err := f.readFully(ctx, k, miner, &before)
-		if err == nil {
+		if report, err := f.readFully(ctx, k, miner, &before); err != nil {
+			f.recordReading(k, report, err, fullReading{})
+		} else if evidence, decided := f.assumeMAC(k, &report, began); decided {
+			f.retractSlots(k, &report)
 			f.recordOutside(k, &report, ownedBefore)
 			f.recordSlots(k, &report)
-		}
-		f.recordReading(k, report, err, began)
-		f.saveMode(k.addr, &report)
-		if err == nil {
+			f.recordReading(k, report, nil, fullReading{began, evidence})
+			f.saveMode(k.addr, &report)
 			f.saveFirmware(k, &report)
 		}
 		f.mu.Lock()

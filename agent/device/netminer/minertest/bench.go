@@ -28,6 +28,8 @@ type Bench struct {
 	Model  *emulate.Model
 	Memory control.Memory
 	Power  bool
+	// FormerRuns holds the environments of the runs that a fleet finds at its start.
+	FormerRuns [][]string
 }
 
 // NewModel returns an emulated miner that takes 3 s to obey. Its MAC derives from seat.
@@ -102,7 +104,8 @@ func (b *Bench) StartFleet(named ...string) *fleet.Driver {
 		logins = append(logins, control.LoginRule{Family: f.Kind, Login: NewModel(b.T, f.Kind, f.V3, "").Login})
 	}
 	logins = append(logins, control.LoginRule{Family: parse.IceRiver, Login: control.Login{User: "admin", Password: "a&b"}})
-	f := fleet.Start(fleet.Config{Targets: targets, Expected: fleet.Expected(named...), Logins: logins, Memory: b.Memory, Dial: b.Dial})
+	formerRuns := func() [][]string { return b.FormerRuns }
+	f := fleet.Start(fleet.Config{Targets: targets, Expected: fleet.Expected(named...), Logins: logins, Memory: b.Memory, Dial: b.Dial, FormerRuns: formerRuns})
 	time.Sleep(time.Second)
 	return f.Drivers()[0].(*fleet.Driver)
 }

@@ -9,8 +9,8 @@ import (
 // hashrate that has more than doubled or halved is a change, because the unit may differ and only a full
 // reading can rule that out.
 func (r *Report) Continues(before *Report) bool {
-	if r.MAC != "" && before.MAC != "" && r.MAC != before.MAC {
-		return false // Another miner has the address.
+	if r.MAC != "" && r.MAC != before.MAC {
+		return false // Another miner has the address, or this one shows its MAC for the first time.
 	}
 	if r.Elapsed != nil && before.Elapsed != nil && *r.Elapsed < *before.Elapsed {
 		return false // The uptime has fallen, so the miner has restarted or is a different one.
