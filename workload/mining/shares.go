@@ -81,8 +81,14 @@ func worksFor(order *workload.MineOrder, s workload.Sample) bool {
 		return true // Its process knows no other login.
 	}
 	worker := lastValue(order.Command, "--worker", "{wallet.address}")
-	showsAccount := s.User != "" && strings.HasPrefix(worker+".", "{wallet.address}.")
+	showsAccount := s.User != "" && workload.HasAccount(worker, "{wallet.address}")
 	return (atPool || s.Pool == "") && (atAccount || !showsAccount)
+}
+
+// NamesAccount reports whether a pool's user is an account or one of its workers. Under signed payouts only the signed
+// spelling counts, before a dot, because case matters in many wallet addresses.
+func NamesAccount(user, account string, signed bool) bool {
+	return workload.HasAccount(user, account) && (!signed || strings.HasPrefix(user+".", account+"."))
 }
 
 func stageSince(first, now workload.Sample) workload.ShareStage {

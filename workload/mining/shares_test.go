@@ -49,3 +49,11 @@ func TestAMachineWithoutCountersFailsByItsRateOfRejects(t *testing.T) {
 	awaited := workload.SharesAwaited
 	expect.Equal(t, "stages", got, []workload.ShareStage{awaited, workload.SharesUncounted, awaited, awaited, workload.SharesRejected})
 }
+
+func TestAnotherAccountProvesNothingWhateverTheWorkersSeparator(t *testing.T) {
+	for _, separator := range workload.WorkerSeparators {
+		order := &workload.MineOrder{Wallet: "me", Command: []string{"sluice", "agent", "steer", "--worker", "{wallet.address}" + string(separator) + "1"}}
+		got := []bool{worksFor(order, workload.Sample{User: "ME.1"}), worksFor(order, workload.Sample{User: "other.1"})}
+		expect.Equal(t, "its own and another account before "+string(separator), got, []bool{true, false})
+	}
+}

@@ -6,12 +6,17 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/mining"
 )
 
 // keepsSlots reports whether an ASIC takes an order without a change of its pools, as its first slot is right already.
 // It follows the agent's rule for a takeover. The log holds no passwords, so an order with one counts as a change.
 func keepsSlots(d *state.Device, order *workload.MineOrder) bool {
 	slots := d.Slots.List()
+	holdsLogin := func(slot workload.PoolSlot, login workload.Login) bool {
+		isSlots := func(endpoint string) bool { return strings.EqualFold(workload.HostPort(endpoint), slot.Pool) }
+		return slices.ContainsFunc(login.Endpoints, isSlots) && mining.NamesAccount(slot.User, login.Wallet, !order.Yields)
+	}
 	hasPassword := order.Password != "" && order.Password != "x" // Firmware fills in x for none.
 	if len(slots) == 0 || !order.KeepsWorker || hasPassword || !holdsLogin(slots[0], order.Login()) {
 		return false
@@ -23,11 +28,6 @@ func keepsSlots(d *state.Device, order *workload.MineOrder) bool {
 		return true
 	}
 	return slices.EqualFunc(slots, append([]workload.Login{order.Login()}, order.Spares...), holdsLogin)
-}
-
-func holdsLogin(slot workload.PoolSlot, login workload.Login) bool {
-	isSlots := func(endpoint string) bool { return strings.EqualFold(workload.HostPort(endpoint), slot.Pool) }
-	return slices.ContainsFunc(login.Endpoints, isSlots) && strings.HasPrefix(slot.User+".", login.Wallet+".")
 }
 
 // lostAccount reports whether an account has left a machine. Sluice may have written its slots then, and the agent

@@ -95,15 +95,13 @@ func (s *Session) salvage(ctx context.Context, stats *statsCache, err error) err
 		asleep := found.isAsleep()
 		code := s.failedSetting(err, found, readErr == nil, without)
 		failed = cmp.Or(failed, FindingOf(code, err))
-		// Under signed payouts, a miner must not work for other pools.
-		mustHavePools := len(s.Pools) > 0 && !s.Yields
 		switch {
 		case code == workload.FaultPowerNotSet && (!asleep || s.Power == 0):
 			without.power = true
 		case code == workload.FaultPowerNotSet: // Without its cap, it would wake at more power than the plan has room for.
 			s.Miner.excludeCap(s.Power, found, err)
 			return s.retryLater(failed)
-		case mustHavePools, dialError(readErr) != nil:
+		case s.mustHavePools(), dialError(readErr) != nil:
 			return err
 		case code == workload.FaultPoolsNotSet && (!asleep || s.paysOwner(found)):
 			without.pools = true

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/mining"
 )
 
 const (
@@ -94,7 +95,31 @@ func (m *Miner) currentSettings(ctx context.Context) (Settings, error) {
 
 // workerOf returns what follows the session's account in a user. It reports false for another account.
 func (s *Session) workerOf(user string) (string, bool) {
-	return strings.TrimPrefix(user, s.Account), s.Account != "" && strings.HasPrefix(user+".", s.Account+".")
+	if !mining.NamesAccount(user, s.Account, s.mustHavePools()) {
+		return "", false
+	}
+	return user[len(s.Account):], true
+}
+
+// mustHavePools reports whether signed payouts forbid the miner to work for other pools than the ordered ones.
+func (s *Session) mustHavePools() bool { return len(s.Pools) > 0 && !s.Yields }
+
+// withSeparatorOf returns a worker with the separator of an ordered one, as only that is known to work at the ordered pools.
+func withSeparatorOf(ordered, worker string) string {
+	if ordered == "" || worker == "" {
+		return worker
+	}
+	return ordered[:1] + worker[1:]
+}
+
+// respelled returns a user of the session's account as an order would write it. It returns any other user unchanged.
+func (s *Session) respelled(user string) string {
+	worker, ours := s.workerOf(user)
+	if !ours {
+		return user
+	}
+	ordered, _ := s.workerOf(s.Pools[0].User)
+	return s.Account + withSeparatorOf(ordered, worker)
 }
 
 // learnWorker saves the miner's own name at the session's account, if it has one.
@@ -117,7 +142,7 @@ func (s *Session) namedPools() []PoolSetting {
 	pools := slices.Clone(s.Pools)
 	for i, p := range pools {
 		if account, named := strings.CutSuffix(p.User, ordered); named && keeps {
-			pools[i].User = account + own
+			pools[i].User = account + withSeparatorOf(ordered, own)
 		}
 	}
 	return pools
@@ -134,10 +159,12 @@ func (s *Session) adopts(found Settings) bool {
 			return SameEndpoint(p.URL, want.URL) && p.User == want.User
 		})
 	}
+	first := found.Pools[0]
+	first.User = s.respelled(first.User)
 	isFirst := func(want PoolSetting) bool {
-		samePassword := !hasPassword(want) || found.Pools[0].Password == want.Password // A password may name the payee.
+		samePassword := !hasPassword(want) || first.Password == want.Password // A password may name the payee.
 		want.Password = ""
-		return samePassword && samePools(found.Pools[:1], []PoolSetting{want})
+		return samePassword && samePools([]PoolSetting{first}, []PoolSetting{want})
 	}
 	addresses := s.accepted[:min(1+s.Mirrors, len(s.accepted))]
 	if before := ""; s.Miner.Recall(adoptedFact, &before) && before != s.Pools[0].URL {

@@ -46,8 +46,10 @@ func TestATakeoverLeavesAMachineAtItsAccountAlone(t *testing.T) {
 func TestATakeoverRewritesWhatMayPayAStranger(t *testing.T) {
 	url := minertest.OurPools[0].URL
 	for name, found := range map[string][]control.PoolSetting{
-		"a longer account":             {{URL: url, User: "ww.1"}},
-		"a spare under signed payouts": {{URL: url, User: "w.1"}, stranger},
+		"a longer account":              {{URL: url, User: "ww.1"}},
+		"a spare under signed payouts":  {{URL: url, User: "w.1"}, stranger},
+		"capitals under signed payouts": {{URL: url, User: "W.own"}},
+		"a slash under signed payouts":  {{URL: url, User: "w/own"}},
 	} {
 		minertest.OnBench(t, parse.Antminer, false, func(b *minertest.Bench) {
 			owner := b.Miner()
@@ -193,4 +195,20 @@ func TestAHandoverWakesNoMachineThatHasJustBeenPutToSleep(t *testing.T) {
 		time.Sleep(3 * time.Minute)
 		b.WantMining(minertest.OurPools[0].URL)
 	})
+}
+
+func TestATakeoverKnowsTheAccountInAnySpelling(t *testing.T) {
+	for _, user := range []string{"W.own", "w/own"} {
+		t.Run(user, func(t *testing.T) {
+			minertest.EachFamily(t, func(b *minertest.Bench) {
+				b.Model.Meddle(control.PoolSetting{URL: minertest.OurPools[0].URL, User: user})
+				s := control.Session{Pools: minertest.OurPools, Account: "w", Yields: true}
+				end := steerFor(b, s)
+				expect.Equal(b.T, "orders of the takeover", len(b.Model.Ordered()), 0)
+				end()
+				defer steerFor(b, s)()
+				expect.Equal(b.T, "user after a sleep", firstUser(b), "w.own")
+			})
+		})
+	}
 }

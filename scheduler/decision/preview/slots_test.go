@@ -1,0 +1,23 @@
+package preview
+
+import (
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestAnAccountInCapitalsKeepsItsSlotsUnlessPayoutsAreSigned(t *testing.T) {
+	for user, want := range map[string][]bool{"me.1": {true, true}, "ME.1": {true, false}, "mee.1": {false, false}} {
+		var d state.Device
+		d.Slots = workload.JoinSlots([]workload.PoolSlot{{Pool: "pool:1", User: user}})
+		var got []bool
+		for _, yields := range []bool{true, false} {
+			order := workload.MineOrder{Endpoints: []string{"stratum+tcp://pool:1"}, Wallet: "me"}
+			order.Restraint = workload.Restraint{KeepsWorker: true, Yields: yields}
+			got = append(got, keepsSlots(&d, &order))
+		}
+		expect.Equal(t, user+" without and with signed payouts", got, want)
+	}
+}
