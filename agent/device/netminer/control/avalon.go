@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pattern"
 )
 
 // avalonController is the controller for Avalon miners, which it configures through the cgminer API. It sends the
@@ -100,11 +101,32 @@ func (a avalonController) setPools(ctx context.Context, pools []PoolSetting) err
 		}
 		return err
 	}
-	// The form without a slot comes second, because an A10 could take a slot's number for the pool's address.
-	return firstAccepted(
-		func() error { return fillSlots("setpool") },
-		setOnlyPool,
-		func() error { return fillSlots("ascset", "0", "setpool") })
+	setSlots := func() error { return fillSlots("ascset", "0", "setpool") }
+	// The answer cannot choose between these two forms. An A10 could take a slot's number for the pool's address, and an A13
+	// answers the form without a slot like a wrong password.
+	setByModel := func() error {
+		model, err := a.model(ctx)
+		if err != nil {
+			return err
+		}
+		if avalonWithSlots.MatchString(model) {
+			return firstAccepted(setSlots, setOnlyPool)
+		}
+		return firstAccepted(setOnlyPool, setSlots)
+	}
+	return firstAccepted(func() error { return fillSlots("setpool") }, setByModel)
+}
+
+// avalonWithSlots matches the numbered models after the A10, such as "Avalon 1346-116".
+var avalonWithSlots = pattern.New(`^Avalon A?1[1-9]`)
+
+func (a avalonController) model(ctx context.Context) (string, error) {
+	body, err := a.m.query(ctx, "version")
+	if err != nil {
+		return "", err
+	}
+	report, err := parse.Replies(body)
+	return report.Model, err
 }
 
 // schedule orders "softoff" or "softon". Both need a start time by the miner's own clock, which may be wrong, so

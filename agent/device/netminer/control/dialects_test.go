@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
 	"github.com/sluice-project/sluice/agent/device/netminer/minertest"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -206,5 +207,48 @@ func TestAPasswordIsReadWhole(t *testing.T) {
 		case want != "" && (err != nil || logins[0].Login.Password != want):
 			t.Errorf("%s: got %v, %v, want %q", written, logins, err, want)
 		}
+	}
+}
+
+// poolForms is an Avalon that counts the parameters of each `ascset setpool`.
+type poolForms struct {
+	*emulate.Model
+	lengths []int
+}
+
+func (m *poolForms) RPC() func([]byte) []byte {
+	return func(request []byte) []byte {
+		if _, parameters, found := strings.Cut(string(request), "0,setpool,"); found {
+			m.lengths = append(m.lengths, 1+strings.Count(parameters, ","))
+		}
+		return m.Model.RPC()(request)
+	}
+}
+
+func TestAnAvalonsModelChoosesTheFormOfItsPools(t *testing.T) {
+	t.Parallel()
+	const plain, withSlot = 5, 6 // These are the numbers of parameters.
+	for _, c := range []struct {
+		model    string
+		dialect  emulate.Dialect
+		password string
+		want     []int
+	}{
+		{"AvalonMiner 1346-116", emulate.AvalonA13, "secret", []int{withSlot, withSlot, withSlot}},
+		{"AvalonMiner 1346-116", emulate.AvalonA13, "wrong", []int{withSlot}},
+		{"AvalonMiner 1166", emulate.AvalonA10, "secret", []int{withSlot, plain}},
+		{"AvalonMiner 1066", emulate.AvalonA10, "secret", []int{plain}},
+		{"AvalonMiner 1066", emulate.AvalonSlots, "secret", []int{plain, withSlot, withSlot, withSlot}},
+	} {
+		minertest.OnBench(t, parse.Avalon, false, func(b *minertest.Bench) {
+			b.Model.Name = c.model
+			m, machine := speak(b, c.dialect), &poolForms{Model: b.Model}
+			m.Login.Password = c.password
+			b.Plug(minertest.FirstAddr, machine)
+			_, err := m.Apply(b.Ctx, control.Order{Pools: minertest.OurPools}, control.Watch{})
+			isWrong := c.password == "wrong"
+			expect.Equal(b.T, c.model+": the forms, a failure, and a refused login",
+				[]any{machine.lengths, err != nil, control.IsLoginError(control.MarkLoginError(err))}, []any{c.want, isWrong, isWrong})
+		})
 	}
 }

@@ -26,6 +26,7 @@ const (
 	WhatsminerZeros  Dialect = "zeros"     // Its API 3 wants encrypted parameters padded with zeros.
 	AvalonA10        Dialect = "a10"       // It has only the orders of the A10's manual.
 	AvalonSlots      Dialect = "slots"     // It is an A10 whose order for a pool needs a slot.
+	AvalonA13        Dialect = "a13"       // It is like AvalonSlots, but blames the password for any other form, as the mock device of Tether's client does.
 	BraiinsGraphQL   Dialect = "graphql"   // It is a release before the REST API.
 )
 
@@ -75,7 +76,10 @@ func (m *Model) olderAvalon(request []byte) []byte {
 // stageAvalonPool takes user, password, a slot if the dialect has them, and the pool's address, worker and password.
 func (m *Model) stageAvalonPool(fields []string) []byte {
 	slot := 0
-	if m.Dialect == AvalonSlots {
+	if m.Dialect == AvalonA13 && len(fields) != 6 {
+		return refusal("ASC 0 set failed: Auth Failed! password invalid!")
+	}
+	if m.Dialect != AvalonA10 {
 		if len(fields) != 6 || !slices.Contains([]string{"0", "1", "2"}, fields[2]) {
 			return ascInfo("parameter err")
 		}

@@ -31,7 +31,7 @@ func (m *Model) RPC() func([]byte) []byte {
 		return joined(m.luxos)
 	case m.Kind == parse.Braiins:
 		return joined(m.bosminer)
-	case m.Kind == parse.Avalon && (m.Dialect == AvalonA10 || m.Dialect == AvalonSlots):
+	case m.Kind == parse.Avalon && (m.Dialect == AvalonA10 || m.Dialect == AvalonSlots || m.Dialect == AvalonA13):
 		return joined(m.olderAvalon)
 	case m.Kind == parse.Avalon:
 		return joined(m.avalon)
