@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -93,14 +94,16 @@ func (l luxOSController) setPools(ctx context.Context, pools []PoolSetting) erro
 	if err := rejectCommas(pools); err != nil {
 		return err
 	}
-	old, err := l.removeCopies(ctx)
+	copiesErr := l.removeCopies(ctx)
+	old, err := l.fetchPools(ctx)
 	if err != nil {
 		return err
 	}
-	for _, p := range pools {
-		if _, err := l.m.sendCGMinerCommand(ctx, "addpool", strings.Join([]string{p.URL, p.User, passwordOrDefault(p)}, ",")); err != nil {
-			return err
-		}
+	if copiesErr != nil {
+		return cmp.Or(l.switchTo(ctx, pools, old), copiesErr)
+	}
+	if err := l.addPools(ctx, pools); err != nil {
+		return err
 	}
 	now, err := l.fetchPools(ctx)
 	if err != nil {
@@ -121,23 +124,46 @@ func (l luxOSController) setPools(ctx context.Context, pools []PoolSetting) erro
 	return l.removePools(ctx, old)
 }
 
-// removeCopies removes the pools that the miner lists twice, and returns the others. A write that broke off leaves such copies,
-// and without this step each retry would lengthen the list.
-func (l luxOSController) removeCopies(ctx context.Context) ([]luxPool, error) {
+func (l luxOSController) addPools(ctx context.Context, pools []PoolSetting) error {
+	for _, p := range pools {
+		if _, err := l.m.sendCGMinerCommand(ctx, "addpool", strings.Join([]string{p.URL, p.User, passwordOrDefault(p)}, ",")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// switchTo makes a miner that removes no pools work for the first of the new ones. It adds only those that are not listed.
+func (l luxOSController) switchTo(ctx context.Context, pools []PoolSetting, listed []luxPool) error {
+	missing := slices.DeleteFunc(slices.Clone(pools), func(p PoolSetting) bool { return indexOfPool(listed, p) >= 0 })
+	if err := l.addPools(ctx, missing); err != nil {
+		return err
+	}
+	listed, err := l.fetchPools(ctx)
+	if i := indexOfPool(listed, pools[0]); i > 0 {
+		_, err = l.m.sendCGMinerCommand(ctx, "switchpool", strconv.FormatInt(listed[i].id, 10))
+	}
+	return err
+}
+
+func indexOfPool(listed []luxPool, want PoolSetting) int {
+	return slices.IndexFunc(listed, func(p luxPool) bool { return samePools([]PoolSetting{p.PoolSetting}, []PoolSetting{want}) })
+}
+
+// removeCopies removes the pools that the miner lists twice. A write that broke off leaves such copies, and without this step
+// each retry would lengthen the list.
+func (l luxOSController) removeCopies(ctx context.Context) error {
 	pools, err := l.fetchPools(ctx)
+	if err != nil {
+		return err
+	}
 	var copies []luxPool
 	for i, p := range pools {
 		if slices.ContainsFunc(pools[:i], func(earlier luxPool) bool { return earlier.PoolSetting == p.PoolSetting }) {
 			copies = append(copies, p)
 		}
 	}
-	if len(copies) == 0 {
-		return pools, err
-	}
-	if err := l.removePools(ctx, copies); err != nil {
-		return nil, err
-	}
-	return l.fetchPools(ctx)
+	return l.removePools(ctx, copies)
 }
 
 func (l luxOSController) removePools(ctx context.Context, old []luxPool) error {

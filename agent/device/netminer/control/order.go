@@ -53,6 +53,8 @@ type Outcome struct {
 	RolledBack bool         // A raised power target was rolled back.
 	Warning    string       // Warning is a message for the operator.
 	Report     parse.Report // Report is the latest reading.
+
+	hasOldPools bool // The miner may still list a pool that the order replaces.
 }
 
 // A setting that is still missing after rewriteAfterChecks checks is written again, up to maxWrites
@@ -127,6 +129,7 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 			if !samePools(from.Pools, to.Pools) {
 				to.Pools = m.withinSlots(to.Pools) // The write may have shown that the firmware has fewer slots.
 			}
+			out.hasOldPools = writeErr != nil && listsOtherPools(current.Pools, to.Pools)
 			write, written = false, time.Now()
 		}
 		missing, starting := "", true
@@ -139,6 +142,9 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 		if due := tries < maxWrites && time.Since(written) >= rewriteAfterChecks*watch.Every; missing == "" || due {
 			readBack, err := ctrl.settings(orderCtx)
 			wanted := changedSettings(from, to)
+			if err == nil {
+				out.hasOldPools = listsOtherPools(readBack.Pools, wanted.Pools)
+			}
 			ignored = err == nil && (!settingsApplied(readBack, wanted) || (writeErr != nil && keepsOldPools(readBack, wanted)))
 			switch {
 			case errors.Is(err, ErrAnother):
@@ -423,6 +429,14 @@ func settingsApplied(have, want Settings) bool {
 // keepsOldPools reports whether a write of pools has broken off between adding the new ones and removing the old ones.
 func keepsOldPools(have, want Settings) bool {
 	return len(want.Pools) > 0 && !hasExactlyPools(have.Pools, want.Pools)
+}
+
+// listsOtherPools reports whether pools were ordered, and the miner could fall back to one that is not among them.
+func listsOtherPools(have, want []PoolSetting) bool {
+	isOther := func(p PoolSetting) bool {
+		return !slices.ContainsFunc(want, func(w PoolSetting) bool { return SameEndpoint(w.URL, p.URL) && workload.SameUser(w.User, p.User) })
+	}
+	return len(want) > 0 && slices.ContainsFunc(have, isOther)
 }
 
 // wrongPoolText is the text that discrepancy returns if a miner hashes for a pool that the Order does not list.

@@ -173,7 +173,7 @@ func (s *Session) apply(ctx context.Context, stats *statsCache, without omitted)
 			s.Log.Info("steered", "changed", out.Changed)
 			stats.store(out.Report)
 			return nil
-		case s.retryAt.IsZero() && isAnswerLost(err) && out.Changed && order.discrepancy(out.Report, out.Report) == "":
+		case s.retryAt.IsZero() && isAnswerLost(err) && out.Changed && !out.hasOldPools && order.discrepancy(out.Report, out.Report) == "":
 			// This holds for a first order only. A setting that has failed once must be read back before it counts as made.
 			s.Log.Warn("the device has not taken all settings, but works as ordered", "error", err)
 			return nil
