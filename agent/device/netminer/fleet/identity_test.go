@@ -213,10 +213,28 @@ func TestAWorkerNameFollowsALockedMachine(t *testing.T) {
 		defer d.Close()
 		b.Plug(first, two)
 		b.Plug(second, one)
+		for range fullyRead / time.Second {
+			time.Sleep(time.Second)
+			if got := d.Slots(one.UUID()).List()[0].User + " " + d.Slots(two.UUID()).List()[0].User; got != "acme.1 bolt.1" {
+				b.Fatalf("got the users %s, want each machine's own", got)
+			}
+		}
 		wantNames(b, d, map[string]string{first: two.UUID(), second: one.UUID()})
 		b.Plug(second, nil)
 		b.Plug(third, one)
 		wantNames(b, d, map[string]string{first: two.UUID(), third: one.UUID()})
+	})
+}
+
+func TestAnAddressStandsForTheLastMachineThere(t *testing.T) {
+	withHiddenMACs(t, func(b *minertest.Bench) {
+		for _, seat := range []string{"one", "two", "one"} {
+			m := plug(b, first, seat, "acme", false)
+			meetAndLock(b, m)
+			d := b.StartFleet()
+			wantNames(b, d, map[string]string{first: m.UUID()})
+			d.Close()
+		}
 	})
 }
 
