@@ -39,6 +39,7 @@ const (
 	FaultPoolsNotSet    = "pools-not-set"
 	FaultPowerNotSet    = "power-not-set" // A GPU's driver sets it too.
 	FaultOrderFailed    = "order-failed"
+	FaultLoginRefused   = "login-refused" // The leader finds it too, in a run's failure.
 )
 
 // The agent sets these codes for its list of devices, for shares of a GPU, for cleanups and for payouts.
@@ -81,7 +82,6 @@ const (
 	FaultDeviates      = "deviates"
 	FaultOthersWork    = "others-work"
 	FaultCrashLoop     = "crash-loop"
-	FaultLoginRefused  = "login-refused"
 	FaultRefusesOrders = "refuses-orders"
 	FaultForeign       = "foreign"
 	FaultStuck         = "stuck"

@@ -97,7 +97,8 @@ var ConditionRules = []ConditionRule{
 	{Code: FaultShareUncapped, Effect: Degraded, Incident: "degraded", Summary: "its shares have no power limit", Advice: adviceWatch},
 
 	// These conditions keep a miner from delivering.
-	{Code: FaultLoginRefused, Effect: Degraded, Remedy: RemedyRetry, Incident: "login-refused", Summary: "refuses the login"},
+	{Code: FaultLoginRefused, Effect: Degraded, Remedy: RemedyRetry, Incident: "login-refused", Summary: "refuses the login",
+		Text: "It refuses Sluice's login", Advice: "set its former password, or correct the agent's --miner-logins file and restart the agent"},
 	{Code: FaultRefusesOrders, Effect: Degraded, Remedy: RemedyRetry, Incident: "refuses-orders", Summary: "refuses orders"},
 	{Code: FaultCrashLoop, Effect: Degraded, Stops: true, Remedy: RemedyRetry, Incident: "crash-loop", Summary: "its miner keeps failing",
 		Causes: []string{AnyOutOfService, FaultNoAnswer, PoolOutage}},

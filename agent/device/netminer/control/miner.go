@@ -84,6 +84,7 @@ func (m *Miner) read(ctx context.Context, listUnused bool) (parse.Report, []pars
 		return parse.Report{}, nil, err
 	}
 	missed := workload.KindOf(err) == workload.Unavailable
+	loginRefused := IsLoginError(MarkLoginError(err))
 	var report parse.Report
 	var unused []parse.Unused
 	if listUnused {
@@ -95,6 +96,7 @@ func (m *Miner) read(ctx context.Context, listUnused bool) (parse.Report, []pars
 		return report, nil, err
 	}
 	report.Missed = missed
+	report.LoginRefused = loginRefused
 	// Identification may have found a more specific family than the replies show.
 	if m.Identity.Family.Rank() < report.Family.Rank() {
 		report.Family = m.Identity.Family

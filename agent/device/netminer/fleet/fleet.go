@@ -90,6 +90,7 @@ type minerEntry struct {
 	macSeenAt     time.Time // The latest reading that included the MAC began at this time.
 	identifiedAt  time.Time // The latest full reading began at this time.
 	evidence      evidence  // That reading counts as the named machine's for this reason.
+	loginRefused  bool      // That reading has met a refused login.
 	doubtSince    time.Time // The readings since this time fit a machine that another entry has, and were dropped.
 	needsIdentity bool      // The next reading must be a full one, to identify the miner.
 	familyChanged bool      // A different firmware family has answered at the address since the last report.
@@ -323,6 +324,7 @@ func (f *Fleet) recordReading(k *minerEntry, report parse.Report, err error, ful
 	if isFull {
 		k.identifiedAt = full.began
 		k.evidence = full.evidence
+		k.loginRefused = report.LoginRefused
 	}
 	if full.evidence == byMAC {
 		k.macSeenAt = full.began

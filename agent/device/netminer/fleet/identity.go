@@ -137,6 +137,15 @@ func (k *minerEntry) awaitsMAC(r *parse.Report, began time.Time) bool {
 // isAssumed reports whether the entry's MAC was not in its last full reading.
 func (k *minerEntry) isAssumed() bool { return k.report.MAC != "" && k.evidence != byMAC }
 
+// mayBeLockedOut reports whether a run controls a miner that has refused the login for its MAC. A steady run needs no login,
+// so a changed password would otherwise show only when the miner must sleep. A run that meets the refusal ends, and reports it.
+func (k *minerEntry) mayBeLockedOut(now time.Time) bool {
+	return k.loginRefused && k.isAssumed() && k.sleep.steered(now)
+}
+
+// readDuringRun reports whether the last full reading is newer than the miner's run, which may have begun with a working login.
+func (k *minerEntry) readDuringRun() bool { return k.identifiedAt.After(k.sleep.mining) }
+
 // retractSlots gives a machine its own slots back once its entry turns out to be another machine's, whose slots it may have got.
 func (f *Fleet) retractSlots(k *minerEntry, r *parse.Report) {
 	f.mu.Lock()

@@ -101,6 +101,27 @@ func TestAChangedPasswordMakesNoSecondDevice(t *testing.T) {
 	})
 }
 
+func TestAChangedPasswordIsReportedUnderASteadyRun(t *testing.T) {
+	withHiddenMACs(t, func(b *minertest.Bench) {
+		m := plug(b, first, "one", "acme.1", false)
+		meetAndLock(b, m)
+		d := b.StartFleet()
+		defer d.Close()
+		isReported := func() bool { return d.Outside(m.UUID()).Refused.Has(workload.FaultLoginRefused) }
+		expect.Equal(b.T, "the fault without a run", isReported(), false)
+		d.SetUse(m.UUID(), device.Activity{Use: workload.Mining})
+		time.Sleep(90 * time.Second)
+		expect.Equal(b.T, "the fault under a run", isReported(), true)
+		m.locked.Store(false)
+		d.SetUse(m.UUID(), device.Activity{Use: workload.Mining})
+		for range fullyRead / time.Second {
+			if time.Sleep(time.Second); isReported() {
+				b.Fatal("got the fault under a run with the right password, want none")
+			}
+		}
+	})
+}
+
 func TestAMachineKeepsItsMACWithoutItsLineOfTheLogins(t *testing.T) {
 	withHiddenMACs(t, func(b *minertest.Bench) {
 		m := plug(b, first, "one", "acme", false)

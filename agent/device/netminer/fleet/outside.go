@@ -39,6 +39,9 @@ func (d *Driver) Outside(uuid string) (seen workload.Outside) {
 		if k.sleep.failure.Code != "" && k.sleep.shouldSleep() && k.sleep.refused {
 			seen.Refused = seen.Refused.With(k.sleep.failure.Condition())
 		}
+		if k.mayBeLockedOut(now) && k.readDuringRun() {
+			seen.Refused = seen.Refused.With(workload.NewCondition(workload.FaultLoginRefused, "its password has changed"))
+		}
 		if at := k.sleep.wakeUndone; now.Sub(at) < supervise.UndoneFor {
 			seen.Undone = "it woke without an order, and Sluice put it back to sleep at " + at.UTC().Format("15:04:05 MST")
 		}

@@ -146,6 +146,7 @@ func (f *Fleet) pollMiner(ctx context.Context, k *minerEntry) {
 	miner, before, began := k.miner, k.report, f.config.Now()
 	quickCheck := k.awaitingSleep() && k.err == nil && !k.needsIdentity && k.polls%fullPollEvery != 0
 	pools, full := f.nextReadScope(k)
+	full = full || (k.mayBeLockedOut(began) && !k.readDuringRun())
 	steady := !k.awaitingSleep() && k.err == nil && k.uuid != "" && !full && !k.needsIdentity
 	k.polls, k.needsIdentity = k.polls+1, false
 	f.mu.Unlock()

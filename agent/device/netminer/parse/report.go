@@ -63,6 +63,8 @@ type Report struct {
 	Partial bool `json:"partial,omitempty"`
 	// Missed is set if at least one request of this reading got no answer, so fields may be missing.
 	Missed bool `json:"-"`
+	// LoginRefused is set if the miner has refused the login for a request of this reading.
+	LoginRefused bool `json:"-"`
 	// WorkMode is the number by which stock Antminer firmware reports Mode, such as "1" for sleep.
 	WorkMode string `json:"-"`
 	// Throttled is set if a setting besides Mode holds the hashrate below the nominal one.
