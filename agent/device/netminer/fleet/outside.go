@@ -39,6 +39,9 @@ func (d *Driver) Outside(uuid string) (seen workload.Outside) {
 		if k.sleep.failure.Code != "" && k.sleep.shouldSleep() && k.sleep.refused {
 			seen.Refused = seen.Refused.With(k.sleep.failure.Condition())
 		}
+		if k.mayBeLockedOut(now) && k.readDuringRun() {
+			seen.Refused = seen.Refused.With(workload.NewCondition(workload.FaultLoginRefused, "its password has changed"))
+		}
 		if at := k.sleep.wakeUndone; now.Sub(at) < supervise.UndoneFor {
 			seen.Undone = "it woke without an order, and Sluice put it back to sleep at " + at.UTC().Format("15:04:05 MST")
 			seen.UndoneUser = ""
@@ -67,6 +70,9 @@ func (f *Fleet) authorOf(k *minerEntry, report *parse.Report) (m *control.Miner,
 	if k.uuid == "" || k.isOtherMiner(report) {
 		m.UUID = report.UUID(k.addr.String())
 		return m, false
+	}
+	if k.report.MAC == "" && report.MAC != "" { // The report is about to rename the miner.
+		m.UUID = report.UUID("")
 	}
 	return m, k.sleep.wasControlled || k.sleep.slept
 }
