@@ -125,7 +125,7 @@ var ConditionRules = []ConditionRule{
 	{Code: FaultDrift, Effect: Degraded, Remedy: RemedyWarn, Incident: "degraded", Summary: "finds fewer shares than it used to", Advice: adviceWatch,
 		Causes: []string{FaultBoard, FaultLow}},
 	{Code: FaultPoolsNotSet, Effect: Degraded, Remedy: RemedyRetry, Incident: "degraded", Summary: "has not taken its pools",
-		Text: "It mines on with its former pools", Advice: "set the pools in its web interface, or update its firmware; Sluice keeps trying"},
+		Text: "It still has its former pools", Advice: "set the pools in its web interface, or update its firmware; Sluice keeps trying"},
 	{Code: FaultPowerNotSet, Effect: Degraded, Remedy: RemedyRetry, Incident: "degraded", Summary: "has not taken its power settings",
 		Text: "It has not taken its power cap or clocks",
 		Advice: "compare its DeviceProfile with what the device allows (a GPU's agent must run as root); " +

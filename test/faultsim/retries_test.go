@@ -1,11 +1,13 @@
 package faultsim
 
 import (
+	"math"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/test/expect"
@@ -162,4 +164,27 @@ func TestAReleaseEndsTheDwellOfAParkedDevice(t *testing.T) {
 	setPrice("0.05")
 	h.await("it dwells", time.Minute, func() bool { return m.record().Reason.Code == workload.CodeDwell })
 	h.wantStartAfterRelease(m)
+}
+
+func TestAHostedMachineEarnsItsFeeWhileItHashesWithoutALogin(t *testing.T) {
+	h, _, hosted := sharedHall(t, 1, 3, "10MW/min")
+	books := openBooks(t)
+	h.state.KeepSheet()
+	h.onCommand = func(state.Command) { books.Applied(h.state.Index, h.state.TakeSheet()) }
+	hosted[1].firmware.locked = true
+	hosted[2].firmware.locked = true
+	h.start()
+	h.after(30*time.Minute, func() { hosted[2].hung = true })
+	h.playUntil(61 * time.Minute)
+	h.do(state.Command{Noted: &state.DeedNoted{}})
+	rows := orFatal(books.Machines(t.Context(), "acme", 202601))(t)
+	for i, share := range []float64{1, 1, 0.5} {
+		got, want := float64(rows[i].Millis[ledger.StatusUp]), share*float64(rows[0].Millis[ledger.StatusUp])
+		if math.Abs(got-want) > float64(2*time.Minute.Milliseconds()) {
+			t.Errorf("%s: got an uptime of %.0f s, want %.0f s", rows[i].Device, got/1000, want/1000)
+		}
+	}
+	if got, want := float64(rows[1].WattMillis), float64(rows[0].WattMillis); math.Abs(got-want) > 0.03*want {
+		t.Errorf("got %.0f Wh for the locked machine, want its neighbour's %.0f Wh", got/3.6e6, want/3.6e6)
+	}
 }

@@ -53,7 +53,8 @@ func (d *Draws) Observe(v *state.View, now workload.Instant, sample Sampler) []s
 	var changed []state.DeviceDrew
 	d.roster.Update(v)
 	for _, device := range d.roster.Devices {
-		if !measurable(device, now) {
+		lockedOut := v.LockedOut(device) && now.Sub(device.Since) >= settleTime
+		if !measurable(device, now) && !lockedOut {
 			continue
 		}
 		u := d.usageOf(device)
@@ -112,7 +113,7 @@ func (u *usage) observe(v *state.View, d *state.Device, s workload.Sample) (stat
 	}
 	if v.Has(state.FeatureReadings) && d.Use.Kind == workload.Mining {
 		drew.Hashing = u.hashing(v, d, s)
-	} else if d.Watched() {
+	} else if d.Watched() || v.LockedOut(d) {
 		drew.Hashing = u.watchedHashing(v, d, s)
 	}
 	if s.Watts > 0 && (startsHashing(d.Hashing, drew.Hashing) || jumpsWithoutWork(drew, s.Watts)) {
@@ -172,7 +173,7 @@ func (u *usage) hashing(v *state.View, d *state.Device, s workload.Sample) *stat
 	return &next
 }
 
-// watchedHashing is hashing for a watched machine. It returns nil while the machine sleeps.
+// watchedHashing is hashing for a machine that no process steers. It returns nil while the machine sleeps.
 func (u *usage) watchedHashing(v *state.View, d *state.Device, s workload.Sample) *state.Hashing {
 	if s.Verdict == "" && s.Hashrate == 0 {
 		u.hash = tracker{}

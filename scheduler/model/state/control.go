@@ -118,11 +118,16 @@ func (d *Device) computes(set *config.Set, coin *config.Coin) bool {
 }
 
 // AsSeen returns a device as books, lists and incidents take it. A watched machine that is awake counts as a miner
-// like any other, and disobeys only while it is unwanted. An allocated GPU of a filled node counts as AI work. Every other
-// device is returned as it is.
+// like any other, and disobeys only while it is unwanted. An allocated GPU of a filled node counts as AI work, and a
+// machine that hashes although it refuses the login as a miner. Every other device is returned as it is.
 func (s *State) AsSeen(d *Device) *Device {
 	if d.worksForOwner() {
 		return s.asAllocated(d)
+	}
+	if s.LockedOut(d) && !d.Settled() && d.Hashing != nil && d.Hashing.Hashrate > 0 {
+		seen := *d
+		seen.Use = d.Assigned
+		return &seen
 	}
 	if !d.Watched() || d.Use.Kind != workload.Parked {
 		return d

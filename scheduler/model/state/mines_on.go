@@ -18,9 +18,20 @@ func (d Device) AsSuperseded() Device {
 	return d
 }
 
+// LockedOut reports whether an ASIC is to mine, and has refused the login. Each retry starts and ends a process, while the
+// machine goes on as it was.
+func (s *State) LockedOut(d *Device) bool {
+	if d.Failed == nil || d.Failed.Refused != workload.LoginRefused || d.Assigned.Kind != workload.Mining {
+		return false
+	}
+	return (d.Use.Kind == workload.Draining || d.Use.Kind == workload.Mining) && s.Has(FeatureLockedMiners)
+}
+
 // carryMeasurements lets a miner's figures last for exactly as long as it mines on.
 func (s *State) carryMeasurements(old, d *Device) {
 	switch minesOn := s.MinesOn(d); {
+	case old.Use != d.Use && old.Assigned == d.Assigned && s.LockedOut(d):
+		d.Draw, d.NodeWatts, d.Hashing = old.Draw, old.NodeWatts, old.Hashing
 	case minesOn && old.Use.Kind == workload.Mining:
 		d.Draw, d.NodeWatts, d.Hashing = old.Draw, old.NodeWatts, old.Hashing
 	case minesOn && old.Use.Kind == workload.Draining && !s.MinesOn(old) && s.Has(FeatureStoppingMiners):

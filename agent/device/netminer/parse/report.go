@@ -248,7 +248,7 @@ func (r *Report) UUID(address string) string { return append(r.Names(address), "
 // Names returns all UUIDs that the miner may have, the most stable first.
 func (r *Report) Names(address string) (names []string) {
 	if r.MAC != "" {
-		names = append(names, "asic-"+strings.ReplaceAll(r.MAC, ":", ""))
+		names = append(names, workload.UUIDOfMAC(r.MAC))
 	}
 	if r.Serial != "" {
 		names = append(names, "asic-"+strings.ToLower(SafeName(r.Serial)))

@@ -18,7 +18,7 @@ export function Why({ reason }: { reason: Reason | null | undefined }) {
 }
 
 const tones: Record<string, string> = {
-  critical: 'bad', warning: 'warn', missing: 'warn', 'ban unenforced': 'bad', 'unknown account': 'warn',
+  critical: 'bad', warning: 'warn', missing: 'warn', 'ban unenforced': 'bad', 'unknown account': 'warn', payout: 'bad',
   quarantined: 'bad', 'crash loop': 'bad', 'login refused': 'bad', 'refuses orders': 'bad', 'does not obey': 'bad', failed: 'bad', lost: 'bad', unknown: 'warn', draining: 'warn', probation: 'warn', foreign: 'warn', offline: 'warn',
   failing: 'bad', degraded: 'warn', mismatch: 'bad', denied: 'bad', isolated: 'bad', unresponsive: 'bad', 'not-loaded': 'bad', partial: 'warn',
   'no leader': 'bad', 'over cap': 'bad', 'order unheard': 'bad', 'policy store': 'bad', 'policy invalid': 'bad', 'target missed': 'bad', driver: 'bad',
