@@ -64,6 +64,12 @@ func TestAListIsFilledFromTheOwnersMachines(t *testing.T) {
 	f.setUsers("acme.1", "thief.2", "acme.3", "acme.4", "mine.1")
 	m = allow(&sluicev1.AllowAccountsRequest{Tenant: "acme"})
 	expect.Equal(t, "found and added after a theft", []any{standings(m), len(m.GetAdded())}, []any{[]string{"acme 3 allowed", "thief 1 doubtful"}, 0})
+
+	applied, err := op.ApplyPolicy(as(t, "olga", identity.Operator), &sluicev1.ApplyPolicyRequest{Document: "{kind: Tenant, name: acme, machines: [{node: hall}]}"})
+	expect.NoError(t, err)
+	if notes := strings.Join(applied.GetNotes(), "\n"); !strings.Contains(notes, "add accounts: [acme]") {
+		t.Errorf("got the notes %q for a contract without its list, want one that names the lost accounts", notes)
+	}
 }
 
 func TestABadAccountChangesNoList(t *testing.T) {

@@ -86,15 +86,13 @@ func (f *Fleet) rivalOf(k *minerEntry, m match) *minerEntry {
 	if k.duplicateOf != "" && m.mac == k.report.MAC {
 		return nil // Its twin is known to answer too.
 	}
-	for _, other := range f.entriesFor(uuidOfMAC(m.mac)) {
+	for _, other := range f.entriesFor(workload.UUIDOfMAC(m.mac)) {
 		if other != k && other.err == nil && other.doubtSince.IsZero() && other.evidence >= m.evidence {
 			return other
 		}
 	}
 	return nil
 }
-
-func uuidOfMAC(mac string) string { return (&parse.Report{MAC: mac}).UUID("") }
 
 // assumeMAC fills in the MAC that a full reading lacks, if a known machine fits. It returns false if the reading must be
 // repeated, because only a new reading of another address can show whether that machine has moved.

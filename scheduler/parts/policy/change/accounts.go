@@ -1,6 +1,7 @@
 package change
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -86,6 +87,20 @@ func WithAccounts(policy *config.Set, owner workload.TenantName, accounts []stri
 	}
 	cluster.Accounts = list
 	return config.Document{Kind: config.KindCluster, Name: config.ClusterName, Cluster: &cluster}, list[len(before):], nil
+}
+
+// noteLostAccounts warns of a contract that is applied again from a file without the list that a command has filled.
+func (c *Change) noteLostAccounts(v *state.View) {
+	for _, d := range c.Diff {
+		tenant := workload.TenantName(d.Key.Name)
+		if d.Key.Kind != config.KindTenant || d.Op != config.Changed || len(c.After.AllowedAccounts(tenant)) > 0 {
+			continue
+		}
+		if lost := v.Policy.AllowedAccounts(tenant); len(lost) > 0 {
+			c.Notes = append(c.Notes, fmt.Sprintf("%s loses all its allowed accounts, and is unchecked unless it has a Pool; to keep them, add accounts: [%s]",
+				d.Key, strings.Join(lost, ", ")))
+		}
+	}
 }
 
 // changesAccounts reports whether a document's change accepts other pool accounts than before.
