@@ -4955,7 +4955,7 @@ func (x *AllowAccountsRequest) GetComment() string {
 
 type AllowAccountsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Found         []*FoundAccount        `protobuf:"bytes,1,rep,name=found,proto3" json:"found,omitempty"`     // the accounts in the owner's ASICs, the most used first
+	Found         []*FoundAccount        `protobuf:"bytes,1,rep,name=found,proto3" json:"found,omitempty"`     // the accounts in the owner's ASICs, the most used first, and the named ones
 	Added         []string               `protobuf:"bytes,2,rep,name=added,proto3" json:"added,omitempty"`     // the accounts that the owner's list gains, or would gain
 	Applied       *ApplyPolicyResponse   `protobuf:"bytes,3,opt,name=applied,proto3" json:"applied,omitempty"` // absent for a dry run, and if nothing is added
 	unknownFields protoimpl.UnknownFields

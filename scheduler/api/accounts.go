@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -20,8 +21,11 @@ func (o *operator) AllowAccounts(ctx context.Context, req *sluicev1.AllowAccount
 		return nil, err
 	}
 	m := &sluicev1.AllowAccountsResponse{}
-	accounts := req.GetAccounts()
-	for _, found := range v.FoundAccounts(owner) {
+	var accounts []string
+	for _, account := range req.GetAccounts() {
+		accounts = append(accounts, strings.TrimSpace(account))
+	}
+	for _, found := range v.FoundAccounts(owner, accounts...) {
 		standing, note := change.StandingOf(found)
 		m.Found = append(m.Found, &sluicev1.FoundAccount{Account: found.Account, Machines: int64(found.Machines), Standing: string(standing), Note: note})
 		if standing == change.Suggested && len(req.GetAccounts()) == 0 {

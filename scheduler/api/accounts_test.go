@@ -64,11 +64,29 @@ func TestAListIsFilledFromTheOwnersMachines(t *testing.T) {
 	f.setUsers("acme.1", "thief.2", "acme.3", "acme.4", "mine.1")
 	m = allow(&sluicev1.AllowAccountsRequest{Tenant: "acme"})
 	expect.Equal(t, "found and added after a theft", []any{standings(m), len(m.GetAdded())}, []any{[]string{"acme 3 allowed", "thief 1 doubtful"}, 0})
+}
 
-	applied, err := op.ApplyPolicy(as(t, "olga", identity.Operator), &sluicev1.ApplyPolicyRequest{Document: "{kind: Tenant, name: acme, machines: [{node: hall}]}"})
-	expect.NoError(t, err)
-	if notes := strings.Join(applied.GetNotes(), "\n"); !strings.Contains(notes, "add accounts: [acme]") {
-		t.Errorf("got the notes %q for a contract without its list, want one that names the lost accounts", notes)
+func TestLikelyMistakesInAContractGetANote(t *testing.T) {
+	const machines = `machines: [{macs: ["02:00:00:00:00:00", "02:00:00:00:00:01"]}]`
+	for keys, want := range map[string]string{
+		machines:                                "to keep them, add accounts: [acme]",
+		machines + ", accounts: [acmee]":        `it withdraws "acme", which is still set in 2 machines`,
+		machines + ", accounts: [acme, acmee]":  `it allows "acmee", but no machine of this owner has it`,
+		machines + ", accounts: [acme, acme.1]": `it allows "acme.1", but no machine of this owner has it`,
+		machines + ", accounts: [acme, mine]":   `it allows "mine", but it is the host's`,
+		`accounts: [acme], machines: [{macs: ["02:00:00:00:00:00", "02:00:00:00:00:10"]}]`: "leave the contract, and count as yours: hall/1",
+	} {
+		_, op := hallOfAccounts(t, "acme.1", "acme.2", "mine.1")
+		for _, tenant := range []string{"", "acme"} {
+			m, err := op.AllowAccounts(as(t, "olga", identity.Operator), &sluicev1.AllowAccountsRequest{Tenant: tenant})
+			expect.NoError(t, err)
+			expect.Equal(t, "notes of a right list", strings.Contains(strings.Join(m.GetApplied().GetNotes(), ""), "it allows"), false)
+		}
+		m, err := op.ApplyPolicy(as(t, "olga", identity.Operator), &sluicev1.ApplyPolicyRequest{Document: "{kind: Tenant, name: acme, " + keys + "}"})
+		expect.NoError(t, err)
+		if notes := strings.Join(m.GetNotes(), "\n"); !strings.Contains(notes, want) {
+			t.Errorf("%s: got the notes %q, want %q", keys, notes, want)
+		}
 	}
 }
 

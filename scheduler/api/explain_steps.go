@@ -186,7 +186,7 @@ func deviceSteps(v *state.View, d state.Device, wall workload.Instant) (steps []
 		steps = append(steps, incident.FailureStep(d, failed))
 	}
 	steps = append(steps, incident.QuarantineSteps(&d)...)
-	if d.AwaitsAdoption() {
+	if d.AwaitsAdoption() && !d.HidesItsOwner() {
 		steps = append(steps, nextstep.AdoptDevices.On(string(d.ID)).Saying("if the policy has its owner right, let Sluice set its pools"))
 	}
 	if d.IsUnchecked() {

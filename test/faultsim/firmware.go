@@ -156,6 +156,8 @@ func (p *proc) steer(m *machine) {
 			slots = f.slots
 		case !applied:
 			next = supervise.SetAgain
+		case !order.KeepsPools && len(f.slots) == 0 && !f.asleep:
+			next = f.steering.Strayed(m.n.read().Wall, workload.PoolSlot{}, order.Yields)
 		case !order.KeepsPools && m.does().rate > 0 && !slices.ContainsFunc(slots, isActive):
 			next = f.steering.Strayed(m.n.read().Wall, slotsOf(f.slots)[0], order.Yields)
 		}

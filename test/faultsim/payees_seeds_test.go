@@ -52,7 +52,7 @@ func (h *payeeHall) drawEvent() {
 		m.unplugged = true
 		h.watch(repairTime)
 		m.unplugged = false
-		h.setPools(m, poolsOf(m, "workshop"))
+		h.setPools(m, poolsOf(m, valueIf(h.draws.IntN(3) == 0, blank, "workshop")))
 	case 7, 8:
 		h.steal(m)
 	case 9: // A thief changes the password too.

@@ -2,12 +2,14 @@ package faultsim
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -147,6 +149,19 @@ func TestACustomersMachineThatPaysAStrangerIsAnIncidentAtEachLevel(t *testing.T)
 		h.wantAccounts(level+", once it is allowed", m, "other")
 		expect.Equal(t, level+": writes", h.writes, 0)
 	}
+}
+
+func TestALockedMachineWithoutAMACAsksForItsPassword(t *testing.T) {
+	h := runningPayeeHall(t, 1, "full")
+	m := h.deliver("cato", "cato")
+	m.device.Seat.MAC = ""
+	m.firmware.locked = true
+	h.list(m)
+	h.watch(settleTime)
+	all := h.leader.operator.Incidents(asAdmin)
+	asked := all[slices.IndexFunc(all, func(i incident.Incident) bool { return i.Kind == incident.UnknownAccount })]
+	expect.Equal(t, "the advice is about the password, and the step", []any{strings.Contains(asked.Next, "password"), asked.Step.Action},
+		[]any{true, nextstep.ExplainDevice})
 }
 
 // openedIncidents plays, and returns the kind of each incident that opens.

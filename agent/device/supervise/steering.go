@@ -34,7 +34,7 @@ const maxResets, resetWindow = 3, time.Hour
 // UndoneFor is how long a device shows that Sluice has undone a change.
 const UndoneFor = 10 * time.Minute
 
-// Strayed takes a reading in which the machine hashes for a user or pool that was not ordered.
+// Strayed takes a reading in which the machine hashes for a user or pool that was not ordered. stray is empty if it has no pool.
 func (s *Steering) Strayed(now workload.Instant, stray workload.PoolSlot, yields bool) Steer {
 	if now.Sub(s.LastReset) > resetWindow {
 		s.Resets = 0
@@ -46,6 +46,9 @@ func (s *Steering) Strayed(now workload.Instant, stray workload.PoolSlot, yields
 	s.Resets++
 	s.LastReset = now
 	s.Stray = stray.User + " at " + stray.Pool
+	if stray == (workload.PoolSlot{}) {
+		s.Stray = "no pool"
+	}
 	s.StrayUser = stray.User
 	if s.Resets > maxResets {
 		return GiveUp

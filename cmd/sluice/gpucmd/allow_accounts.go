@@ -86,23 +86,15 @@ func allowAccounts(ctx context.Context, a *command.App, c *client.Client, req *s
 
 func showFoundAccounts(a *command.App, m *sluicev1.AllowAccountsResponse) {
 	rows := [][]output.Cell{{{Text: "ACCOUNT"}, {Text: "MACHINES", Right: true}, {Text: "ACTION"}, {Text: "NOTE"}}}
-	addRow := func(account string, machines int64, action, note string) {
-		rows = append(rows, []output.Cell{{Text: cli.Clean(account)}, {Text: fmt.Sprint(machines), Right: true}, {Text: action},
-			{Text: display.OrUnknown(note)}})
-	}
-	unseen := slices.Clone(m.GetAdded())
 	for _, found := range m.GetFound() {
 		action := "skip"
-		if at := slices.IndexFunc(unseen, func(account string) bool { return strings.EqualFold(account, found.GetAccount()) }); at >= 0 {
+		if slices.ContainsFunc(m.GetAdded(), func(account string) bool { return strings.EqualFold(account, found.GetAccount()) }) {
 			action = "add"
-			unseen = slices.Delete(unseen, at, at+1)
 		} else if found.GetStanding() == "allowed" {
 			action = "keep"
 		}
-		addRow(found.GetAccount(), found.GetMachines(), action, found.GetNote())
-	}
-	for _, account := range unseen {
-		addRow(account, 0, "add", "no machine shows this account; check the spelling, and leave out the worker name")
+		rows = append(rows, []output.Cell{{Text: cli.Clean(found.GetAccount())}, {Text: fmt.Sprint(found.GetMachines()), Right: true}, {Text: action},
+			{Text: display.OrUnknown(found.GetNote())}})
 	}
 	if len(rows) > 1 {
 		a.Table(rows)

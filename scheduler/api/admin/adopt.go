@@ -45,6 +45,10 @@ func awaitingAdoption(v *state.View, names []string) ([]workload.DeviceID, error
 	if i := slices.IndexFunc(ids, func(id workload.DeviceID) bool { return !v.Devices.Has(id) }); i >= 0 {
 		return nil, workload.Errorf(workload.NotFound, "there is no device %s", ids[i]).Hint("sluice gpu list")
 	}
+	if i := slices.IndexFunc(ids, func(id workload.DeviceID) bool { return v.Devices.Ref(id).HidesItsOwner() }); i >= 0 {
+		return nil, workload.Errorf(workload.Conflict, "%s refuses the login that would show its MAC, so it may be a customer's; nothing was adopted", ids[i]).
+			Hint("correct its password in the agent's file of logins, or leave it out")
+	}
 	ids = slices.DeleteFunc(ids, func(id workload.DeviceID) bool { return !v.Devices.Ref(id).AwaitsAdoption() })
 	if len(ids) == 0 {
 		return nil, workload.Errorf(workload.Conflict, "no such machine awaits its adoption, so nothing was changed").

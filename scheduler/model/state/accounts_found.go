@@ -21,8 +21,9 @@ type FoundAccount struct {
 	Elsewhere int
 }
 
-// FoundAccounts returns the accounts in the ASICs of a customer, or of the host for "". The most used comes first.
-func (s *State) FoundAccounts(owner workload.TenantName) []FoundAccount {
+// FoundAccounts returns the accounts in the ASICs of a customer, or of the host for "". The most used comes first. It also
+// returns those of some named accounts that no such machine has.
+func (s *State) FoundAccounts(owner workload.TenantName, named ...string) []FoundAccount {
 	found, elsewhere := map[string]FoundAccount{}, map[string]int{}
 	for _, id := range s.DeviceIDs() {
 		d := s.Devices.Ref(id)
@@ -45,6 +46,14 @@ func (s *State) FoundAccounts(owner workload.TenantName) []FoundAccount {
 			account.Appeared = account.Appeared && payee.Party == workload.PartyStranger && !d.Payees.CameWith(payee.Account)
 			account.Unclaimed = account.Unclaimed || d.Payees.Unclaimed
 			found[key] = account
+		}
+	}
+	index := newAccounts(s.Policy, s.FormerListings)
+	for _, account := range named {
+		if key := strings.ToLower(account); found[key].Machines == 0 {
+			payee := index.payee(account, owner)
+			payee.Account = account
+			found[key] = FoundAccount{Payee: payee}
 		}
 	}
 	list := slices.SortedFunc(maps.Values(found), func(a, b FoundAccount) int {

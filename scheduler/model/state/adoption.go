@@ -121,6 +121,13 @@ func (d *Device) AwaitsAdoption() bool {
 	return d.Payees != nil && d.Payees.Protected && d.Payees.Wanted
 }
 
+// HidesItsOwner reports whether a machine among customers' refuses the login that would show its MAC. An adoption would take
+// effect with that login, and so before a contract could claim the machine.
+func (d *Device) HidesItsOwner() bool {
+	refusesLogin := d.HasCondition(workload.FaultLoginRefused) || (d.Failed != nil && d.Failed.Refused == workload.LoginRefused)
+	return d.Payees != nil && d.Payees.Anonymous && d.Seat.MAC == "" && refusesLogin
+}
+
 // DevicesAdopted is a person's word that Sluice may replace the accounts in some ASICs.
 type DevicesAdopted struct {
 	Devices []workload.DeviceID `json:"devices"`

@@ -164,6 +164,9 @@ func (s *State) trackHosting(old, d *Device) {
 		return
 	}
 	d.Hosting = s.hosts().of(d)
+	if d.Hosting != nil && d.Owner() != old.Owner() && d.Reason.Code == workload.CodeHosted && s.Has(FeatureAccountLists) {
+		d.Reason = workload.Why(workload.CodeHosted, workload.FigTenant.Of(string(d.Owner()))) // A sale need not change its order.
+	}
 	d.Resuming = s.Has(FeatureCurtailedWaits) && old.bookedAsCurtailed() && d.awaitsStart()
 	if old.Curtailed() && d.Assigned.Kind != workload.Parked {
 		midnight, _ := config.PeriodOf("day", s.At, s.Policy.Zone())

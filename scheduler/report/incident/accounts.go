@@ -127,7 +127,7 @@ func (l *list) accountIncident(f accountFault, group []*state.Device) Incident {
 		addresses = append(addresses, d.Seat.Address)
 		i.Devices = append(i.Devices, d.ID)
 		i.addShare(d.ID, Share{Loss: l.divertedRevenue(d), Text: describeAccounts(f, []*state.Device{d})})
-		if d.AwaitsAdoption() {
+		if d.AwaitsAdoption() && !d.HidesItsOwner() {
 			unadopted = append(unadopted, d)
 		}
 	}
@@ -137,6 +137,8 @@ func (l *list) accountIncident(f accountFault, group []*state.Device) Incident {
 	switch {
 	case len(unadopted) > 0:
 		i.Step = nextstep.AdoptDevices.On(strings.ReplaceAll(FormatDevices(likeTheFirst(unadopted, f.party)), " ", ""))
+	case slices.ContainsFunc(group, (*state.Device).HidesItsOwner):
+		i.Step = nextstep.ExplainDevice.On(string(group[0].ID))
 	case f.party == workload.PartyUnlisted, f.party == workload.PartyStranger && f.owner != "":
 		i.Step = nextstep.Allow(f.owner)
 	default:

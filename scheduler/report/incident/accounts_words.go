@@ -52,6 +52,10 @@ func isCorrected(f accountFault, group []*state.Device) bool {
 	return f.party.IsWrong() && !slices.ContainsFunc(group, func(d *state.Device) bool { return d.Payees.FirstWrong() >= 0 })
 }
 
+func allHideTheirOwner(group []*state.Device) bool {
+	return !slices.ContainsFunc(group, func(d *state.Device) bool { return !d.HidesItsOwner() })
+}
+
 // describeAccounts names no other tenant, because the machine's owner reads it too.
 func describeAccounts(f accountFault, group []*state.Device) string {
 	accounts := accountsWithMachines(group, f.party)
@@ -71,6 +75,8 @@ func describeAccounts(f accountFault, group []*state.Device) string {
 		ending = "; that is in a backup pool"
 	}
 	switch {
+	case allHideTheirOwner(group):
+		return fmt.Sprintf("It has the account %s, and shows no MAC until its login works, so its owner is unknown", list)
 	case f.party == workload.PartyHost:
 		return fmt.Sprintf("%s %s set to pay the host's account %s%s", subject, verb, list, ending)
 	case f.party == workload.PartyCustomer && f.owner != "":
@@ -102,6 +108,8 @@ func nextForAccounts(f accountFault, group []*state.Device) string {
 	switch {
 	case isCorrected(f, group):
 		return "find out who changed it, and change its password"
+	case allHideTheirOwner(group):
+		return "correct its password in the agent's file of logins; a contract with its MAC then applies"
 	case awaitsAdoption && f.owner == "":
 		return "if it is a customer's, add its MAC to that Tenant's machines; after a repair, see sluice device replace-board; if it is yours, adopt it"
 	case awaitsAdoption:

@@ -111,3 +111,26 @@ func TestTheFleetReportsPoolsAndNoPassword(t *testing.T) {
 		expect.Equal(b.T, "slots", d.Slots(b.Model.UUID()).List(), want)
 	})
 }
+
+func TestErasedPoolsAreReportedAndRestored(t *testing.T) {
+	minertest.OnBench(t, parse.Antminer, false, func(b *minertest.Bench) {
+		d := b.StartFleet()
+		defer d.Close()
+		b.Model.Meddle(firstPool, ownBackup)
+		time.Sleep(70 * time.Second)
+		b.Model.Meddle()
+		time.Sleep(2 * time.Minute)
+		expect.Equal(t, "slots while it may be starting", len(d.Slots(b.Model.UUID()).List()), 2)
+		time.Sleep(3 * time.Minute)
+		expect.Equal(t, "slots afterwards", d.Slots(b.Model.UUID()), workload.BlankSlots)
+
+		b.Model.Meddle(firstPool, ownBackup)
+		defer steerFor(b, keepingBackups(firstPool))()
+		want := slotsIn(b)
+		b.Model.Meddle()
+		time.Sleep(2 * time.Minute)
+		expect.Equal(t, "its pools while it may be starting", slotsIn(b), nil)
+		time.Sleep(4 * time.Minute)
+		expect.Equal(t, "its pools afterwards", slotsIn(b), want)
+	})
+}

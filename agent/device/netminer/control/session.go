@@ -56,6 +56,9 @@ type Session struct {
 // miner anyway, and a hall may have a thousand.
 const steadyChecks, steadySlowdown = 4, 4
 
+// blankChecks is how many checks in a row, 3 minutes by default, a miner must lack pools until they count as erased.
+const blankChecks = 12
+
 // Run controls the miner until the context ends, and then orders it to sleep. A miner that does not take a
 // setting works on without it. After an error the miner stays as it is, unless signed payouts require its pools and it accepts
 // the login: then it is ordered to sleep too.
@@ -190,7 +193,7 @@ func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
 	if err := s.salvage(ctx, stats, s.apply(ctx, stats, omitted{})); err != nil {
 		return err
 	}
-	steady := 0
+	steady, blank := 0, 0
 	for {
 		pause := s.Every
 		if steady >= steadyChecks {
@@ -207,10 +210,14 @@ func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
 		now, err := s.Miner.readStatus(ctx)
 		if err != nil {
 			steady = 0
+			blank = 0
 			stats.clear()
 			continue // An unreachable miner may not have failed. The session ends anyway when its lease expires.
 		}
 		stats.store(now)
+		if blank++; !now.LacksPools() || len(s.accepted) == 0 {
+			blank = 0
+		}
 		missing := (Order{Pools: s.accepted}).discrepancy(now, now)
 		if missing == "" {
 			if steady++; steady == steadyChecks && now.State == parse.StateMining {
@@ -225,10 +232,12 @@ func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
 		if err := s.Miner.confirm(ctx, false); errors.Is(err, ErrAnother) {
 			return err
 		}
-		// A reading without pools shows no stray. Waking is left to the agent, which limits how fast the site's power rises.
-		if missing != wrongPoolText || len(now.Pools) == 0 {
+		// One reading without pools shows no stray. Waking is left to the agent, which limits how fast the site's power rises.
+		strays := missing == wrongPoolText && len(now.Pools) > 0
+		if !strays && blank < blankChecks {
 			continue
 		}
+		blank = 0
 		if err := s.undoStray(ctx, stats, now.Sample(0)); err != nil {
 			return err
 		}
@@ -257,7 +266,7 @@ func (s *Session) awaitCheck(ctx context.Context, pause time.Duration) error {
 	return nil
 }
 
-// undoStray handles a miner that hashes for a pool or user that was not ordered.
+// undoStray handles a miner that hashes for a pool or user that was not ordered, or whose pools were erased.
 func (s *Session) undoStray(ctx context.Context, stats *statsCache, seen workload.Sample) error {
 	steering := s.Miner.Steering()
 	next := steering.Strayed(workload.Instant(time.Now().UnixMilli()), workload.PoolSlot{Pool: seen.Pool, User: seen.User}, s.Yields)
@@ -268,7 +277,7 @@ func (s *Session) undoStray(ctx context.Context, stats *statsCache, seen workloa
 	case supervise.GiveUp:
 		return workload.Errorf(workload.Conflict, "%s keeps being set to another pool: somebody else controls this miner", s.Miner.Host)
 	}
-	s.Log.Warn("the device mines for another pool; restoring its pool")
+	s.Log.Warn("the device has another pool, or none; restoring its pools")
 	err := s.apply(ctx, stats, omitted{})
 	if isAnswerLost(err) && s.Yields && s.Miner.Hashing(ctx) { // The order has not held through its repeated writes.
 		steering.Yielded = true

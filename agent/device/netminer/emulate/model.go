@@ -197,6 +197,9 @@ func (m *Model) state() state {
 		s.watts = s.watts * m.percent() / 100
 		s.ghs = pace.Of(m.Rated*s.watts/m.Watts, workload.Down)
 	}
+	if len(s.pools) == 0 {
+		s.ghs = 0
+	}
 	if m.Weak.Load() {
 		s.ghs /= 3
 	}

@@ -82,6 +82,7 @@ type minerEntry struct {
 	reading     bool
 	refreshes   int // This counts the readings since the last full one.
 	polls       int
+	blankSince  time.Time // The miner has lacked pools since this time.
 	noMACSince  time.Time // This is when an incomplete reading first lacked the miner's MAC.
 	namedAt     time.Time // The UUID was assigned at this time.
 	duplicateOf string    // This other address answers with the same MAC.

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
@@ -31,10 +32,26 @@ func (f *Fleet) recordSlots(k *minerEntry, report *parse.Report) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if k.staysBlank(report, f.config.Now(), blankPolls*f.config.PollEvery) {
+		slots = "" // The disk keeps the last ones, so that the miner can get its backup pools back.
+	}
 	f.slotsByUUID[miner.UUID] = slots
 	if slots != before {
 		notify(f.settled)
 	}
+}
+
+// blankPolls is for how many poll intervals, 3 minutes by default, a miner must lack pools until they count as erased.
+const blankPolls = 18
+
+// staysBlank takes a report, and reports whether the miner has lacked pools for a span. The caller holds f.mu.
+func (k *minerEntry) staysBlank(report *parse.Report, now time.Time, span time.Duration) bool {
+	if !report.LacksPools() {
+		k.blankSince = time.Time{}
+		return false
+	}
+	k.blankSince = cmp.Or(k.blankSince, now)
+	return now.Sub(k.blankSince) >= span
 }
 
 // Slots implements device.Shared.

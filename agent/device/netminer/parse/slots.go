@@ -23,6 +23,13 @@ func (r *Report) Slots() workload.PoolSlots {
 	return workload.JoinSlots(slots)
 }
 
+// LacksPools reports whether a miner is awake, does not hash, and has answered in full without a pool. One that starts may look
+// like that for a while.
+func (r *Report) LacksPools() bool {
+	listsPool := slices.ContainsFunc(r.Pools, func(p Pool) bool { return p.URL != "" && !p.isFee() })
+	return !listsPool && !r.Missed && !r.Partial && r.State != StateAsleep && !r.MayHash()
+}
+
 // isFee reports whether an entry stands for a firmware's fee. Vnish and its relatives write DevFee as its address.
 func (p Pool) isFee() bool {
 	return strings.HasPrefix(Endpoint(p.URL), "devfee") || strings.EqualFold(p.User, "devfee")

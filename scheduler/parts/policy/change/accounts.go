@@ -2,11 +2,13 @@ package change
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -28,12 +30,14 @@ func StandingOf(a state.FoundAccount) (Standing, string) {
 		return Allowed, "the host's share"
 	case a.Party == workload.PartyFormer && a.Source == "":
 		return Allowed, "of a former Pool"
+	case a.Machines == 0 && !a.Party.IsWrong():
+		return Doubtful, "no machine of this owner has it; check the spelling, and leave out the worker name"
 	case a.Party == workload.PartyOwner && a.Source != state.SourceWallet:
 		return Allowed, ""
 	case a.Party == workload.PartyHost:
 		return Foreign, "it is the host's"
 	case a.Party == workload.PartyCustomer:
-		return Foreign, "it is a customer's who does not own these machines"
+		return Foreign, "it belongs to a customer who does not own these machines"
 	case config.AccountFault(a.Account) != "":
 		return Doubtful, "a list cannot hold this name"
 	case a.Appeared:
@@ -66,11 +70,10 @@ func WithAccounts(policy *config.Set, owner workload.TenantName, accounts []stri
 	before := policy.AllowedAccounts(owner)
 	list := slices.Clone(before)
 	for _, account := range accounts {
-		account = strings.TrimSpace(account)
 		if fault := config.AccountFault(account); fault != "" {
 			return config.Document{}, nil, workload.Errorf(workload.Invalid, "%s", fault)
 		}
-		if !slices.ContainsFunc(list, func(listed string) bool { return strings.EqualFold(listed, account) }) {
+		if !hasAccount(list, account) {
 			list = append(list, account)
 		}
 	}
@@ -89,18 +92,62 @@ func WithAccounts(policy *config.Set, owner workload.TenantName, accounts []stri
 	return config.Document{Kind: config.KindCluster, Name: config.ClusterName, Cluster: &cluster}, list[len(before):], nil
 }
 
-// noteLostAccounts warns of a contract that is applied again from a file without the list that a command has filled.
-func (c *Change) noteLostAccounts(v *state.View) {
+// noteAccounts warns of likely mistakes in the contracts and the lists of allowed accounts.
+func (c *Change) noteAccounts(v *state.View) {
 	for _, d := range c.Diff {
-		tenant := workload.TenantName(d.Key.Name)
-		if d.Key.Kind != config.KindTenant || d.Op != config.Changed || len(c.After.AllowedAccounts(tenant)) > 0 {
-			continue
+		var notes []string
+		switch tenant := workload.TenantName(d.Key.Name); {
+		case d.Key.Kind == config.KindCluster:
+			notes = c.listNotes(v, "")
+		case d.Key.Kind == config.KindTenant && d.Op != config.Removed:
+			notes = append(c.listNotes(v, tenant), c.leavingNotes(v, tenant)...)
 		}
-		if lost := v.Policy.AllowedAccounts(tenant); len(lost) > 0 {
-			c.Notes = append(c.Notes, fmt.Sprintf("%s loses all its allowed accounts, and is unchecked unless it has a Pool; to keep them, add accounts: [%s]",
-				d.Key, strings.Join(lost, ", ")))
+		for _, note := range notes[:min(len(notes), maxEffectNotes)] {
+			c.Notes = append(c.Notes, d.Key.String()+": "+note)
 		}
 	}
+}
+
+// listNotes compares a changed list with the owner's machines.
+func (c *Change) listNotes(v *state.View, owner workload.TenantName) (notes []string) {
+	before, after := v.Policy.AllowedAccounts(owner), c.After.AllowedAccounts(owner)
+	if slices.Equal(before, after) {
+		return nil
+	}
+	if owner != "" && len(after) == 0 { // The contract may come from a file without the list that a command has filled.
+		return []string{"it loses all its allowed accounts, and is unchecked unless it has a Pool; to keep them, add accounts: [" +
+			strings.Join(before, ", ") + "]"}
+	}
+	found := v.WithOwners(c.After).FoundAccounts(owner, after...)
+	hasMachines := len(found) > 0 && found[0].Machines > 0
+	for _, a := range found {
+		was, is := hasAccount(before, a.Account), hasAccount(after, a.Account)
+		switch standing, reason := StandingOf(a); {
+		case was && !is && a.Source == state.SourceList:
+			notes = append(notes, fmt.Sprintf("it withdraws %q, which is still set in %s", a.Account, display.Count(a.Machines, "machine")))
+		case is && !was && (standing == Foreign || (a.Machines == 0 && hasMachines)):
+			notes = append(notes, fmt.Sprintf("it allows %q, but %s", a.Account, reason))
+		}
+	}
+	return notes
+}
+
+// leavingNotes names the machines that become the host's, as a mistyped MAC or half a sale also does that.
+func (c *Change) leavingNotes(v *state.View, tenant workload.TenantName) []string {
+	if before := v.Policy.Tenant(tenant); before == nil || reflect.DeepEqual(before.Machines, c.After.Tenant(tenant).Machines) {
+		return nil
+	}
+	machines := c.disowned(v, tenant)
+	if len(machines) == 0 {
+		return nil
+	}
+	slices.SortFunc(machines, workload.DeviceID.Compare)
+	return []string{"these machines leave the contract, and count as yours: " + incident.FormatDevices(machines) +
+		"; for a sale to another customer, apply both Tenants together"}
+}
+
+func hasAccount(list []string, account string) bool {
+	return slices.ContainsFunc(list, func(listed string) bool { return strings.EqualFold(listed, account) })
 }
 
 // changesAccounts reports whether a document's change accepts other pool accounts than before.

@@ -117,7 +117,7 @@ func parse(v *state.View, file, document string, remove []string, mergesRigs boo
 	c.noteFutileTuning(v)
 	c.noteImpossibleCaps(v)
 	c.noteContracts(v)
-	c.noteLostAccounts(v)
+	c.noteAccounts(v)
 	return c, c.checkTargets(v, file, document)
 }
 
