@@ -4,18 +4,12 @@ import (
 	"context"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/sluice-project/sluice/workload"
 )
 
-// vacantPrefix begins the UUID that stands in for hardware which has left its slot.
-const vacantPrefix = "vacant-"
-
-func vacantUUID(slot int) string { return vacantPrefix + strconv.Itoa(slot) }
-
-// IsVacant reports whether a device only marks a slot whose hardware has left it.
-func IsVacant(d workload.Device) bool { return strings.HasPrefix(d.UUID, vacantPrefix) }
+// vacantUUID stands in for hardware that has left its slot.
+func vacantUUID(slot int) string { return "vacant-" + strconv.Itoa(slot) }
 
 // SlotOf returns the slot of a UUID, if it has one.
 func (s *Set) SlotOf(uuid string) (slot int, known bool) {

@@ -93,6 +93,12 @@ func (inv *Reporter) statuses() []workload.DriverStatus {
 	return slices.Concat(inv.drivers, inv.containers, inv.Occupancy.GuestStatuses(), inv.Maintenance.Statuses())
 }
 
+// isNewBoard reports whether a device has the control board that the plan gives it.
+func (inv *Reporter) isNewBoard(d workload.Device) bool {
+	plan := inv.State().Plan
+	return plan != nil && slices.ContainsFunc(plan.Boards, func(b workload.Board) bool { return b.Device == d.ID && b.UUID == d.UUID })
+}
+
 // Report sends what has changed since the leader was last told. New
 // hardware is told by a new session, as is all that a node has.
 func (inv *Reporter) Report() {
@@ -102,7 +108,7 @@ func (inv *Reporter) Report() {
 	var report pb.Report
 	for _, d := range inv.List() {
 		old, known := inv.told[d.ID]
-		if !known || (device.IsVacant(old) && !device.IsVacant(d)) {
+		if !known || (old.UUID != d.UUID && inv.isNewBoard(d)) {
 			inv.Log.Info("new device", "device", d.ID, "uuid", d.UUID)
 			inv.Leader.Drop()
 			return

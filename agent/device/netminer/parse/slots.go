@@ -27,7 +27,8 @@ func (r *Report) Slots() workload.PoolSlots {
 // like that for a while.
 func (r *Report) LacksPools() bool {
 	listsPool := slices.ContainsFunc(r.Pools, func(p Pool) bool { return p.URL != "" && !p.isFee() })
-	return !listsPool && !r.Missed && !r.Partial && r.State != StateAsleep && !r.MayHash()
+	hashes := r.State == StateMining || (r.Hashrate != nil && r.Hashrate.Milli > 0) // One that has never hashed may report no rate.
+	return !listsPool && !hashes && !r.Missed && !r.Partial && r.State != StateAsleep
 }
 
 // isFee reports whether an entry stands for a firmware's fee. Vnish and its relatives write DevFee as its address.
