@@ -134,6 +134,8 @@ func (s *Supervisor) hasEnded(w *watch, in *Input, f Fault, isShown bool, now re
 		return true // It needs no pool.
 	case f.Code == workload.FaultNoReading && (w.finding.code == workload.FaultHung || (w.start.machine && in.Sample.Hashrate > 0)):
 		return true // There is a reading, and a machine's warm-up need not end first.
+	case f.Code == workload.FaultNoReading && w.finding.code == workload.FaultPoolDown && in.Device.Slots == workload.BlankSlots:
+		return true // It answers again, and has no rate because it has no pools.
 	case in.Device.Kind == workload.GPU && !w.start.active && !isHeat && now.Wall.Sub(f.At) >= health.WarnFor:
 		return true // A GPU that runs jobs may never mine again.
 	}

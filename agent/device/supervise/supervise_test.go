@@ -191,6 +191,15 @@ func TestAMachineThatAnswersAgainLosesItsFault(t *testing.T) {
 	expect.Equal(t, "back under a new agent", n.play(2*tick).fault(), "")
 }
 
+func TestAMachineThatComesBackWithoutPoolsIsNotRestarted(t *testing.T) {
+	n := asic().play(time.Hour)
+	n.order.Control = workload.ControlPower
+	n.play(10*time.Minute, silent, n.noShares)
+	blank := func(in *Input) { in.Device.Slots = workload.BlankSlots }
+	n.play(2*time.Hour, blank, nullRate, n.noShares)
+	expect.Equal(t, "its fault, and the steps", []any{n.fault(), n.actions}, []any{workload.FaultPoolDown, []string(nil)})
+}
+
 func TestAMinerTakesItsSpareAndReturns(t *testing.T) {
 	n := newNode(workload.GPU, 1, "a:1", "b:1").play(time.Minute)
 	n.Probed("a:1", false)
