@@ -195,7 +195,10 @@ func TestAMachineThatComesBackWithoutPoolsIsNotRestarted(t *testing.T) {
 	n := asic().play(time.Hour)
 	n.order.Control = workload.ControlPower
 	n.play(10*time.Minute, silent, n.noShares)
-	blank := func(in *Input) { in.Device.Slots = workload.BlankSlots }
+	blank := func(in *Input) {
+		in.Device.Slots = workload.BlankSlots
+		in.Sample.Pool = ""
+	}
 	n.play(2*time.Hour, blank, nullRate, n.noShares)
 	expect.Equal(t, "its fault, and the steps", []any{n.fault(), n.actions}, []any{workload.FaultPoolDown, []string(nil)})
 }

@@ -217,8 +217,8 @@ func (s *Supervisor) find(w *watch, in *Input, e *evidence) finding {
 	drawShowsWork := !st.machine && e.loaded && e.sample.Watts > st.peakWatts*3/4
 	overdue := st.shares.overdue(e.now, baseline, s.rules.Settle*3/2, st.counterLag(), drawShowsWork)
 	starves := e.rate <= 0 || overdue.verdict == workload.VerdictNothing
-	// No restart helps a machine without pools, and a technician may be entering some.
-	blank := in.Device.Slots == workload.BlankSlots && !w.start.hashed && !w.order.Control.SetsPools()
+	// No restart helps a machine without pools, and a technician may be entering some. One that only hides its users names a pool.
+	blank := in.Device.Slots == workload.BlankSlots && in.Sample.Pool == "" && !w.order.Control.SetsPools()
 	noPool := e.sample.NoPool || (starves && !in.Silent && (blank || s.unreachable(w)))
 	// A machine that gets its pool or its power back starts its boards again.
 	poolReturned := st.noPool.running && !noPool && e.now-st.noPool.since >= s.rules.Settle
