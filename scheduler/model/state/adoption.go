@@ -124,7 +124,7 @@ func (d *Device) AwaitsAdoption() bool {
 // HidesItsOwner reports whether a machine among customers' refuses the login that would show its MAC. An adoption would take
 // effect with that login, and so before a contract could claim the machine.
 func (d *Device) HidesItsOwner() bool {
-	refusesLogin := d.HasCondition(workload.FaultLoginRefused) || (d.Failed != nil && d.Failed.Refused == workload.LoginRefused)
+	refusesLogin := d.HasCondition(workload.FaultLoginRefused) || d.Failed.refusedLogin()
 	return d.Payees != nil && d.Payees.Anonymous && d.Seat.MAC == "" && refusesLogin
 }
 

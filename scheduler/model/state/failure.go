@@ -31,6 +31,9 @@ const minerRecoveryMillis = 30 * 60_000
 // refusalRecoveryMillis replaces minerRecoveryMillis for a device that refused an order, as a refusal comes at once.
 const refusalRecoveryMillis = 2 * 60_000
 
+// refusedLogin reports whether the device has refused the login. The receiver may be nil.
+func (f *Failure) refusedLogin() bool { return f != nil && f.Refused == workload.LoginRefused }
+
 // recovered reports whether mining has run long enough since the failure to forget it.
 func (f *Failure) recovered(wall workload.Instant) bool {
 	span := workload.Instant(minerRecoveryMillis)

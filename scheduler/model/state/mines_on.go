@@ -21,7 +21,7 @@ func (d Device) AsSuperseded() Device {
 // LockedOut reports whether an ASIC is to mine, and has refused the login. Each retry starts and ends a process, while the
 // machine goes on as it was.
 func (s *State) LockedOut(d *Device) bool {
-	if d.Failed == nil || d.Failed.Refused != workload.LoginRefused || d.Assigned.Kind != workload.Mining {
+	if !d.Failed.refusedLogin() || d.Assigned.Kind != workload.Mining {
 		return false
 	}
 	return (d.Use.Kind == workload.Draining || d.Use.Kind == workload.Mining) && s.Has(FeatureLockedMiners)

@@ -78,9 +78,10 @@ func (p *Payees) IsUnknown(slot Payee) bool {
 func (p *Payees) HasUnknown() bool { return p != nil && slices.ContainsFunc(p.Slots, p.IsUnknown) }
 
 // CameWith reports whether an account is in Found.
-func (p *Payees) CameWith(account string) bool { return containsAccount(p.Found, account) }
+func (p *Payees) CameWith(account string) bool { return ContainsAccount(p.Found, account) }
 
-func containsAccount(list []string, account string) bool {
+// ContainsAccount reports whether a list has an account. Case is ignored, as most pools do.
+func ContainsAccount(list []string, account string) bool {
 	return slices.ContainsFunc(list, func(other string) bool { return strings.EqualFold(other, account) })
 }
 
@@ -210,7 +211,7 @@ func (r payeeRule) markStranger(d *Device, p *Payees, payee Payee) Payee {
 // withAccounts returns a record of accounts with those of some slots.
 func withAccounts(record []string, slots []Payee) []string {
 	for _, slot := range slots {
-		if !containsAccount(record, slot.Account) {
+		if !ContainsAccount(record, slot.Account) {
 			record = append(slices.Clip(record), slot.Account)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -54,7 +55,7 @@ func StandingOf(a state.FoundAccount) (Standing, string) {
 func CheckOwner(v *state.View, owner workload.TenantName) error {
 	switch tenant := v.Policy.Tenant(owner); {
 	case !v.Has(state.FeatureAccountLists):
-		return workload.Errorf(workload.Conflict, "allowed accounts need a finalized upgrade").Hint("sluice cluster raise")
+		return part.NotRaisedError(int(state.FeatureAccountLists), v.Agreed())
 	case owner == "":
 		return nil
 	case tenant == nil:
@@ -73,7 +74,7 @@ func WithAccounts(policy *config.Set, owner workload.TenantName, accounts []stri
 		if fault := config.AccountFault(account); fault != "" {
 			return config.Document{}, nil, workload.Errorf(workload.Invalid, "%s", fault)
 		}
-		if !hasAccount(list, account) {
+		if !state.ContainsAccount(list, account) {
 			list = append(list, account)
 		}
 	}
@@ -121,7 +122,7 @@ func (c *Change) listNotes(v *state.View, owner workload.TenantName) (notes []st
 	found := v.WithOwners(c.After).FoundAccounts(owner, after...)
 	hasMachines := len(found) > 0 && found[0].Machines > 0
 	for _, a := range found {
-		was, is := hasAccount(before, a.Account), hasAccount(after, a.Account)
+		was, is := state.ContainsAccount(before, a.Account), state.ContainsAccount(after, a.Account)
 		switch standing, reason := StandingOf(a); {
 		case was && !is && a.Source == state.SourceList:
 			notes = append(notes, fmt.Sprintf("it withdraws %q, which is still set in %s", a.Account, display.Count(a.Machines, "machine")))
@@ -144,10 +145,6 @@ func (c *Change) leavingNotes(v *state.View, tenant workload.TenantName) []strin
 	slices.SortFunc(machines, workload.DeviceID.Compare)
 	return []string{"these machines leave the contract, and count as yours: " + incident.FormatDevices(machines) +
 		"; for a sale to another customer, apply both Tenants together"}
-}
-
-func hasAccount(list []string, account string) bool {
-	return slices.ContainsFunc(list, func(listed string) bool { return strings.EqualFold(listed, account) })
 }
 
 // changesAccounts reports whether a document's change accepts other pool accounts than before.
