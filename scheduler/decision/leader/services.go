@@ -72,8 +72,7 @@ func (s *Services) Due(v *state.View, reports ServiceReports, now Now) []state.C
 		if scaled, due := s.scale(v, svc, replicas, reports, now); due {
 			commands = append(commands, state.Command{Actor: "scheduler", Scaled: &scaled})
 		}
-		needed := s.scalers[id].Needed(svc.Spec, workload.Instant(now.Steady.Milliseconds()))
-		readiness.Standings = append(readiness.Standings, changedStandings(v, needed, replicas, reports, now)...)
+		readiness.Standings = append(readiness.Standings, changedStandings(v, s.scalers[id].Needed(), replicas, reports, now)...)
 	}
 	if len(readiness.Replicas)+len(readiness.Standings) > 0 {
 		commands = append(commands, state.Command{Actor: "scheduler", Readiness: &readiness})

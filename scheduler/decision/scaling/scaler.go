@@ -31,6 +31,7 @@ type Demand struct {
 type Scaler struct {
 	// needed holds, for each wanted replica, the last instant at which the load needed it.
 	needed []workload.Instant
+	inUse  int // So many of them are not spare.
 
 	// The load has needed at least riseTo replicas since riseAt. riseTo is 0 while there are enough.
 	riseTo int
@@ -48,9 +49,13 @@ func (s *Scaler) Observe(spec workload.ServiceSpec, wanted int, d Demand, now wo
 	if d.Partial {
 		keep = wanted
 	}
+	if d.Partial || len(s.needed) < wanted {
+		s.inUse = wanted
+	}
 	asked := max(s.stillNeeded(wanted, keep, r.Linger, now), s.risen(wanted, need, burst, now))
 	limited := min(max(asked, r.Min), r.Max)
 	s.resize(limited, now)
+	s.countInUse(spec, max(s.inUse, need), now)
 	switch {
 	case wanted < r.Min && limited == r.Min:
 		return limited, workload.Why(workload.CodeReplicaLimit, workload.FigMin.Of(int64(r.Min)))
@@ -61,16 +66,19 @@ func (s *Scaler) Observe(spec workload.ServiceSpec, wanted int, d Demand, now wo
 }
 
 // Needed returns how many of the wanted replicas the latest load needs. The others only linger.
-func (s *Scaler) Needed(spec workload.ServiceSpec, now workload.Instant) int {
+func (s *Scaler) Needed() int { return s.inUse }
+
+// countInUse finds the replicas that are not spare. A spare one stays so within the tolerance, as its stop raises the load of
+// the others a little, and it would otherwise take its GPUs back at once.
+func (s *Scaler) countInUse(spec workload.ServiceSpec, atMost int, now workload.Instant) {
 	since := now
 	if spec.Serve != nil {
 		since = now.Add(-SpareAfter) + 1
 	}
-	needed := len(s.needed)
-	for needed > spec.Replicas.Min && s.needed[needed-1] < since {
-		needed--
+	s.inUse = len(s.needed)
+	for s.inUse > spec.Replicas.Min && (s.inUse > atMost || s.needed[s.inUse-1] < since) {
+		s.inUse--
 	}
-	return needed
 }
 
 // replicasFor returns how many replicas carry a load. A service of fixed size has no Each.

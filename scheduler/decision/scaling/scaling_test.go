@@ -77,7 +77,7 @@ func TestOnlyLastingLowLoadMakesReplicasSpare(t *testing.T) {
 	for _, look := range []struct{ second, load, want int }{{0, 40, 4}, {29, 25, 4}, {30, 25, 3}, {31, 0, 3}, {59, 0, 3}, {60, 0, 2}} {
 		now := workload.Instant(look.second) * 1000
 		s.Observe(spec, 4, Demand{Load: int64(look.load)}, now)
-		if got := s.Needed(spec, now); got != look.want {
+		if got := s.Needed(); got != look.want {
 			t.Errorf("at second %d: got %d needed, want %d", look.second, got, look.want)
 		}
 	}
@@ -171,4 +171,15 @@ func TestUpdatesKeepServing(t *testing.T) {
 			t.Fatalf("got %+v, want no outdated replica", replicas)
 		}
 	})
+}
+
+func TestASpareReplicaStaysSpareWithinTheTolerance(t *testing.T) {
+	var s Scaler
+	spec := serving(1, 8)
+	for _, look := range []struct{ second, load, want int }{{0, 20, 3}, {10, 18, 3}, {40, 18, 2}, {41, 20, 2}, {42, 21, 3}, {43, 20, 3}} {
+		s.Observe(spec, 3, Demand{Load: int64(look.load)}, workload.Instant(look.second)*1000)
+		if got := s.Needed(); got != look.want {
+			t.Errorf("at second %d with the load %d: got %d needed, want %d", look.second, look.load, got, look.want)
+		}
+	}
 }
