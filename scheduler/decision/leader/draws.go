@@ -39,6 +39,7 @@ type usage struct {
 	since       workload.Instant
 	warm        workload.Instant // warm is the end of the warm-up; see ObserveStarts.
 	unreported  bool             // unreported says that the booked rate of 0 is only assumed for the warm-up.
+	heard       bool             // heard says that this leader has had a sample of the start.
 	watts, hash tracker
 	node        tracker // It follows the share of the node's own draw.
 	// pool is the last address that the device named. It is foreign if the policy lacks it.

@@ -58,6 +58,11 @@ func (d *Draws) ObserveStarts(v *state.View, now workload.Instant, sample Sample
 		if now >= u.warm && !switching {
 			continue
 		}
+		_, heard := sample(id)
+		u.heard = u.heard || heard
+		if !u.heard && device.Draw > 0 {
+			continue // An earlier leader has booked the draw, and the node has yet to reach this one.
+		}
 		if drew, ok := u.observeStart(v, device, now, freshSample(sample, id)); ok {
 			changed = append(changed, drew)
 		}

@@ -147,3 +147,16 @@ func TestOnlyAJobsLowFirstSampleIsBookedAtOnce(t *testing.T) {
 		expect.Equal(t, fmt.Sprint(c), []any{got.Watts, booked}, []any{c.want, c.want > 0})
 	}
 }
+
+func TestANewLeaderKeepsAStartsDrawUntilItHearsTheNode(t *testing.T) {
+	v := miningView(t, 1)
+	d := v.Devices.Ref("n/0")
+	d.Draw, d.Hashing = 1600, &state.Hashing{}
+	unheard := func(workload.DeviceID) (workload.Sample, bool) { return workload.Sample{}, false }
+	var draws Draws
+	for i := range 2 * maxMissing {
+		expect.Equal(t, fmt.Sprint("look ", i), draws.ObserveStarts(v, noon.Add(time.Duration(i)*StartsEvery), unheard), nil)
+	}
+	expect.Equal(t, "the first sample", draws.ObserveStarts(v, noon.Add(2*DrawsEvery), showing(workload.Sample{Watts: 3000})),
+		drewCommands([]state.DeviceDrew{{Device: "n/0", Since: noon, Watts: 3000, Hashing: d.Hashing}}))
+}
