@@ -144,3 +144,15 @@ func TestMachinesThatSwitchTogetherCountTogether(t *testing.T) {
 	h.await("the first counts lower", 90*time.Second, func() bool { return early.record().Work.Watts < 3500 })
 	expect.Equal(t, "the second", late.record().Work.Watts, 2450)
 }
+
+// The rate stays below the profile's, so the machine's first steady reading waits for the end of the assumed warm-up.
+func TestACapCountsAStartingASICsHigherDraw(t *testing.T) {
+	hungry := a1
+	hungry.precise, hungry.modes = true, map[string]mode{"sha256d": {96e12, 3140}}
+	h := modesHall(t, hungry, 0.02, 1)
+	h.curtail(3050, 0)
+	h.playFor(3 * time.Minute)
+	if got := h.drawOf(h.sites[0], ""); got > 3050 || h.starts() == 0 {
+		t.Errorf("got %.0f W after %d starts, want at most 3,050 W after a start", got, h.starts())
+	}
+}

@@ -82,14 +82,17 @@ func (m *asicMode) observe(rating state.Rating, o market.Option, setting market.
 	if counted.Hashrate == 0 {
 		return market.Reading{}, false // Its first trial must not end with the rate of a start.
 	}
-	if shown.Watts > 0 && !read && !falls(counted.Hashrate, shown.Hashrate) {
-		return market.Reading{}, false // Its profile may simply be wrong, and its first reading corrects both figures.
-	}
 	if shown.Hashrate == 0 {
 		m.exceeded = false
 		return market.Reading{}, switched && watts > counted.Watts
 	}
-	exceeds := watts > counted.Watts.Share(workload.One+jump, workload.Up) && (shown.Watts > 0 || own.Watts == 0)
+	// Without a higher rate, a new machine's draw shows a wrong profile and no other mode. Caps need even a small correction.
+	wrongProfile := shown.Watts > 0 && !read && !falls(counted.Hashrate, shown.Hashrate)
+	margin := jump
+	if wrongProfile {
+		margin = agreement
+	}
+	exceeds := watts > counted.Watts.Share(workload.One+margin, workload.Up) && (shown.Watts > 0 || own.Watts == 0)
 	rose := (exceeds && m.exceeded) || (switched && watts > counted.Watts)
 	m.exceeded = exceeds && !rose
 	if !rose {
@@ -98,6 +101,9 @@ func (m *asicMode) observe(rating state.Rating, o market.Option, setting market.
 	m.outdated = true
 	// The rate may still climb. The machine keeps its efficiency meanwhile, so that no price stops it.
 	expected := workload.MulDiv(counted.Hashrate, int64(watts), int64(max(counted.Watts, 1)), workload.Down)
+	if wrongProfile {
+		expected = counted.Hashrate
+	}
 	shown.Hashrate = max(shown.Hashrate, expected)
 	return shown, true
 }
