@@ -82,13 +82,14 @@ func (ob *offerBuilder) hasResourcesElsewhere(j *state.Job, ci int, off []int) b
 	return ob.filter.resources.hasRoom(search, slices.DeleteFunc(slices.Clone(ob.inventory.groupOf(ci).classes), isKept)...)
 }
 
-// hasPowerElsewhere reports whether the caps could supply a gang on the free devices of a class's group, outside some nodes.
+// hasPowerElsewhere reports whether the caps could supply a gang beside the running jobs, on the free devices of a class's group
+// outside some nodes.
 func (ob *offerBuilder) hasPowerElsewhere(j *state.Job, ci int, off []int) bool {
 	s, width := ob.inventory, narrowest(j.Spec.Gang)
 	free := slices.DeleteFunc(slices.Clone(s.groupOf(ci).devices), func(i int) bool {
 		return s.states[i].Assigned.Kind == workload.Training || contains(off, s.units[i].node)
 	})
-	fit := s.fitFor(j.Spec.Gang, width).under(ob.headroom.atRest(), ob.paces.jobWatts(j))
+	fit := s.fitFor(j.Spec.Gang, width).under(ob.proposerFor(s.classes[ci].group).open.power, ob.paces.jobWatts(j))
 	return len(fit.first(free)) == width
 }
 

@@ -201,3 +201,16 @@ func TestAGangReturnsToItsFailedNodeIfNoOtherRackHasThePower(t *testing.T) {
 	w.failedJustNowOn(id, "n0-1")
 	expect.Equal(t, "its GPUs", len(w.decidedRound().devicesOf(id)), 2)
 }
+
+func TestAGangReturnsToItsFailedNodeIfOtherJobsHaveTheOtherRacksPower(t *testing.T) {
+	w := cappedRacks(t, 2, 2, 9000, 1000)
+	w.set(overrideNamed("o", "use: park, scope: {node: n1-1}"))
+	first := w.submit("first", 2, "3")
+	w.failedJustNowOn(first, "n0-1")
+	w.run()
+	expect.Equal(t, "the first gang's racks", w.racksOf(first), byRack{"r2": 2})
+	second := w.submit("second", 2, "1")
+	w.failedJustNowOn(second, "n0-1")
+	w.run()
+	expect.Equal(t, "the second gang's racks", w.racksOf(second), byRack{"r1": 2})
+}
