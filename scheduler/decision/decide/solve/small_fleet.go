@@ -16,6 +16,7 @@ const smallFleet = 40
 func (l *ladder) searchSmallFleet() {
 	forTargets := l.mayMissLess()
 	if !forTargets && l.in.spans == nil {
+		l.searchMiners()
 		return
 	}
 	budget := l.b.Nodes
@@ -30,6 +31,34 @@ func (l *ladder) searchSmallFleet() {
 		l.work.Moves += improve(e.best, l.g.candidates(1), l.b.Moves/16)
 	}
 	l.offer(e.best)
+}
+
+// searchMiners tries all mixes of miners beside the plan's jobs, if a cap keeps out one that would pay. Filling by value
+// per watt may leave nearly a miner's power unused, which is several percent of a small fleet's profit.
+func (l *ladder) searchMiners() {
+	if !l.s.capKeepsMinerOut() {
+		return
+	}
+	budget := l.b.Nodes / 32
+	e := newSearcher(l.s, budget)
+	for j, f := range l.s.offer {
+		if f != decide.None {
+			e.s.setOffer(j, f)
+		}
+	}
+	e.class(0)
+	l.work.Nodes += budget - max(0, e.nodes)
+	l.offer(e.best)
+}
+
+func (s *state) capKeepsMinerOut() bool {
+	for k, m := range s.in.p.Mining {
+		exceeds := func(z int) bool { return s.usedW[z]+s.in.cellW[k] > s.in.capZ[z] }
+		if gain, _ := s.next(k); gain > 0 && s.gives(m.Class, park) && slices.ContainsFunc(s.in.above[m.Class], exceeds) {
+			return true
+		}
+	}
+	return false
 }
 
 // mayMissLess reports whether the plan misses more of a tier than its program proves necessary.

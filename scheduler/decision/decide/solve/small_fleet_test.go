@@ -70,3 +70,21 @@ func TestAFloorOfMinersTakesTheFrugalOnes(t *testing.T) {
 		}
 	}
 }
+
+func TestASmallFleetFillsItsCapWithTheBestMixOfMiners(t *testing.T) {
+	for capW := int64(7000); capW < 9000; capW += 100 {
+		p := decide.Problem{Tenants: 1, Coins: 1, Policy: decide.Policy{HorizonMinutes: 60}}
+		p.Zones = []decide.Zone{{Parent: decide.None, CapW: capW, EnergyMicroPerKWh: 40_000}}
+		for c, kind := range []struct{ devices, running, gross, watts int64 }{{3, 1, 270_000, 3300}, {3, 3, 31_000, 280}, {4, 4, 50_000, 410}} {
+			p.Classes = append(p.Classes, decide.Class{Devices: kind.devices, IdleWatts: 30})
+			p.Mining = append(p.Mining, decide.MiningCell{Class: c, GrossMicroPerHour: kind.gross, WattsMeter: kind.watts, Current: kind.running,
+				EnterMicro: kind.gross / 20})
+		}
+		r, _ := Solve(&p, nil, decide.Budget{})
+		mustVerify(t, &p, &r)
+		_, got, _ := weigh(&p, &r.Plan)
+		if _, want, _ := brute(&p); got != want {
+			t.Errorf("under %d W: got the value %d, want %d", capW, got, want)
+		}
+	}
+}
