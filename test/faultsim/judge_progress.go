@@ -193,6 +193,11 @@ func (m *machine) awaitsGangTurn() bool {
 	return granted && a.WaitsForRamp()
 }
 
+// backsOff reports whether a machine may still wait for its next try after failed starts.
+func (m *machine) backsOff() bool {
+	return m.record().NotBefore > m.n.w.state.Wall && m.n.w.recent(processFault, retryTime)
+}
+
 func (m *machine) parkedByOrder() bool { return m.n.w.ordered[parkOrder(m.device.ID)] != "" }
 
 // takesJobs is false for a model without a profile in an upgraded cluster.
@@ -255,7 +260,8 @@ func (w *world) roomFor(spec workload.Spec) (nodes []*node) {
 	for _, n := range w.nodes {
 		free := 0
 		for _, m := range n.machines {
-			if m.kind == workload.GPU && n.owner == nil && m.sound() && !m.trains() && !m.awaitsGangTurn() && !m.parkedByOrder() && m.takesJobs() {
+			taken := m.trains() || m.awaitsGangTurn() || m.parkedByOrder() || m.backsOff()
+			if m.kind == workload.GPU && n.owner == nil && m.sound() && m.takesJobs() && !taken {
 				free++
 			}
 		}

@@ -77,12 +77,16 @@ func (w *world) needsBid(j *state.Job) bool {
 	return t.Billing != "internal" && t.TransferPrice == nil && len(t.Prices) == 0
 }
 
+// checkBid judges a start. A job of low priority gives up its part of the guarantee, and then runs only until something pays more.
 func (w *world) checkBid(j *state.Job) {
 	if !w.needsBid(j) {
 		return
 	}
 	t := w.state.Policy.Tenant(j.Spec.Tenant)
-	isFree := func(other *state.Job) bool { return other.Spec.Tenant == j.Spec.Tenant && other.Spec.Value.Bid == 0 }
+	isFree := func(other *state.Job) bool {
+		losesCover := other.Spec.Value.Priority == workload.Low && j.Spec.Value.Priority != workload.Low
+		return other.Spec.Tenant == j.Spec.Tenant && other.Spec.Value.Bid == 0 && !losesCover
+	}
 	if gpus, _ := w.gpuTimeOf(isFree); gpus > t.Guarantee {
 		w.fail(ruleNeedsBid, "job %d gives tenant %s %d GPUs for nothing, want at most %d", j.ID, j.Spec.Tenant, gpus, t.Guarantee)
 	}

@@ -96,9 +96,17 @@ func (w *world) checkPreemptions(c state.Command) {
 			continue
 		}
 		w.cover["preempted without a fault"]++
-		if first, before := p.stopped[stop.Job]; before && first != stop.Attempt {
+		if first, before := p.stopped[stop.Job]; before && first != stop.Attempt && !w.isFirstStopForDraw(stop) {
 			w.fail(ruleCycles, "job %d loses its devices a second time, with %s", stop.Job, stop.Reason.Code)
 		}
 		p.stopped[stop.Job] = stop.Attempt
 	}
+}
+
+// isFirstStopForDraw reports whether a cap stops a job for the first time, because jobs draw more than their orders. That
+// measurement is a new input.
+func (w *world) isFirstStopForDraw(stop state.Stop) bool {
+	j := w.state.Jobs.At(stop.Job)
+	again := slices.ContainsFunc(j.Attempts[:stop.Attempt-1], func(a state.Attempt) bool { return a.StopCause() == state.StopLimit })
+	return stop.Cause == state.StopLimit && !again && w.atCap()
 }

@@ -77,11 +77,15 @@ func (s second) sampled() []moment {
 
 // pay returns what a job pays an hour.
 func (s second) pay() band {
-	b := exactly(s.tape[s.at].pay)
-	for _, then := range s.window(reportLag) {
+	b, window := exactly(s.tape[s.at].pay), s.window(reportLag)
+	paidLately := slices.ContainsFunc(window, func(then moment) bool { return then.pay > 0 })
+	for _, then := range window {
 		b = b.including(then.pay)
 		if then.cutPay > 0 {
 			b = b.including(then.cutPay)
+		}
+		if paidLately && then.unheardPay > 0 {
+			b = b.including(then.unheardPay)
 		}
 		if then.away {
 			b = b.including(then.gracePay) // A node's report does not tell a grace from the run.
@@ -113,7 +117,8 @@ func (s second) hashes(coin workload.CoinName) band {
 		b = b.including(0)
 	}
 	booked := valueIf(s.do.Coin == coin, float64(s.do.Hash)/1000, 0)
-	if s.isBack() {
+	betweenMoments := s.do.Estimated && s.do.To != 0 && s.do.To.Sub(s.do.From) < time.Second
+	if s.isBack() || betweenMoments {
 		b = b.including(booked)
 	}
 	return b.pinnedTo(booked).scattered(s.m.rateNoise())

@@ -20,6 +20,7 @@ type moment struct {
 	kW, hashes, pay float64
 	gracePay        float64 // A stopping job would pay this.
 	cutPay          float64 // A job paid this when its node lost power, before the next moment.
+	unheardPay      float64 // A job would pay this, at its present bid. It has ended, but its node cannot tell the log.
 	coin            workload.CoinName
 	// warm is what its miner does after the warm-up.
 	warm mode
@@ -93,6 +94,9 @@ func (m *machine) moment() moment {
 	now.asFound = m.kind == workload.ASIC && m.proc == nil
 	if m.busy() {
 		now.pid, now.stopping = m.proc.pid, m.proc.stopping
+	}
+	if j := w.state.Jobs.Ref(record.Use.Job); j != nil && !m.trains() && !now.heard {
+		now.unheardPay = m.priceFor(j.Spec)
 	}
 	if now.stopping {
 		now.pay, now.gracePay = 0, now.pay // A job does not pay for its grace.
