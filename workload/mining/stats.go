@@ -72,7 +72,8 @@ func NewReader(api *workload.MinerAPI) (*Reader, error) {
 	if a.Kind != "" {
 		known, ok := kinds[a.Kind]
 		if !ok {
-			return nil, workload.Errorf(workload.Invalid, "miner API kind %q is not one of practice, xmrig", a.Kind).Hint("write a mapping instead; see fleet/miners.md#add-a-custom-miner")
+			return nil, workload.Errorf(workload.Invalid, "miner API kind %q is not one of practice, xmrig", a.Kind).
+				Hint("write a mapping instead; see fleet/miners.md#add-a-custom-miner")
 		}
 		a = known
 	}

@@ -113,7 +113,8 @@ func checkServerFiles(c doctor.Checkup, settingsFile, accountName string) {
 	defer f.Close()
 	w, err := lookupAccount(accountName)
 	if err != nil {
-		c.Warn("settings", "systemd-sysusers sluice.conf: docs/admin/install.md#install-without-packages", "the systemd unit's account %s does not exist", accountName)
+		c.Warn("settings", "systemd-sysusers sluice.conf: docs/admin/install.md#install-without-packages",
+			"the systemd unit's account %s does not exist", accountName)
 		return
 	}
 	seen, bad := 0, 0
@@ -140,7 +141,8 @@ func checkServerFiles(c doctor.Checkup, settingsFile, accountName string) {
 			c.Warn("settings", "run sluice doctor as root", "%s: %s", key, err)
 		case at != "":
 			bad++
-			c.Fail("settings", suggestAccessFix(at, filepath.Clean(value), accountName, write), "the account %s cannot %s %s, which %s names, because of the permissions of %s", accountName, word, value, key, at)
+			c.Fail("settings", suggestAccessFix(at, filepath.Clean(value), accountName, write),
+				"the account %s cannot %s %s, which %s names, because of the permissions of %s", accountName, word, value, key, at)
 		}
 	}
 	if err := lines.Err(); err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/decide/verify"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // Decide runs one round: it composes the problem, validates it, solves it and verifies the result. So
@@ -51,14 +52,14 @@ func solveAndVerify(board *planner.Board, warm *solve.Warm, budget decide.Budget
 // requiredStops returns the plan that a frozen cluster still carries out: the stops that caps, bans and people
 // require. Nothing starts.
 func requiredStops(v *state.View, now Now) (state.Command, bool) {
-	if !decidable(v) || !frozen(v, now) {
+	if !decidable(v) || !frozen(v, now.Market) {
 		return state.Command{}, false
 	}
 	plan, some := planner.FrozenPlan(v, v.Policy, now.Market, now.Real)
 	return state.Command{Actor: "scheduler", Plan: &plan}, some
 }
 
-func frozen(v *state.View, now Now) bool {
-	_, is := v.Policy.ClusterFreeze(now.Market)
+func frozen(v *state.View, at workload.Instant) bool {
+	_, is := v.Policy.ClusterFreeze(at)
 	return is
 }

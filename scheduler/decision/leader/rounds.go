@@ -27,7 +27,7 @@ type Rounds struct {
 // a nil round.
 func (r *Rounds) Enact(round *planner.Round, plan *state.Plan, changes bool, v *state.View, now Now) (state.Command, bool) {
 	r.open, r.left = nil, nil
-	if round == nil || frozen(round.Board.View, Now{Market: round.Board.Now}) {
+	if round == nil || frozen(round.Board.View, round.Board.Now) {
 		return requiredStops(v, now)
 	}
 	left, fits := round.Openings(v)
@@ -53,7 +53,7 @@ func (r *Rounds) Enact(round *planner.Round, plan *state.Plan, changes bool, v *
 // StartArrivals returns the plan that starts the new jobs that fit the last round's openings. The
 // others wait for the next round, as do all if the plan is not committed.
 func (r *Rounds) StartArrivals(v *state.View, now Now) (state.Command, bool) {
-	if r.open == nil || (r.next == v.NextJob && !r.open.Owes()) || frozen(v, now) {
+	if r.open == nil || (r.next == v.NextJob && !r.open.Owes()) || frozen(v, now.Market) {
 		return state.Command{}, false
 	}
 	var fresh []workload.JobID

@@ -31,7 +31,8 @@ func (c Checkup) checkPlaintextSecrets(jobs []*sluicev1.Job) {
 		}
 	}
 	if len(found) > 0 {
-		c.Advise("secrets", "sluice secret set NAME, and run.secrets in the job: docs/jobs/secrets.md", "job documents contain keys in plain text: %s", display.FirstFew(found))
+		c.Advise("secrets", "sluice secret set NAME, and run.secrets in the job: docs/jobs/secrets.md",
+			"job documents contain keys in plain text: %s", display.FirstFew(found))
 	}
 }
 
