@@ -184,7 +184,7 @@ func (r *Round) hostedResting() (n int) {
 	return n
 }
 
-// lift returns what the solver counts for one machine of a hosted cell beyond its bill.
+// lift returns what the solver counts for one device of a cell beyond its income or its bill.
 func (m *mining) lift(p *decide.Problem, k int) int64 {
 	return p.Mining[k].GrossMicroPerHour - int64(m.cells[k].money.Gross)
 }

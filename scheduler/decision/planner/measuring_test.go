@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -266,4 +267,17 @@ func TestATrialThatAnOfferDelaysSaysSo(t *testing.T) {
 	w.realNode("n", "g9", "", 1)
 	w.run()
 	w.wantReason("parked", workload.CodeOffer)
+}
+
+// The trial's lead is no income. As a part of the total, it would end the trial in every other round.
+func TestAShareOfRevenueCountsNothingForATrial(t *testing.T) {
+	w := newWorld(t, realMiners, "{kind: Target, name: goal, use: coin/BTC, measure: revenue, of: active, min: 99%}")
+	w.node("big", "north", "a1", 1)
+	w.realNode("n", "g-unknown", "", 1)
+	b := w.composed()
+	plan := decide.Plan{Cells: make([]decide.CellPlan, len(b.Problem.Mining))}
+	trial := slices.IndexFunc(b.mining.cells, func(c cell) bool { return c.option.Trial })
+	plan.Cells[trial].Enter = 1
+	_, total := b.reached(b.rows[0].goal, plan)
+	expect.Equal(t, "the total", total, 0)
 }

@@ -128,7 +128,7 @@ func (d *bookedDraws) jobWatts(in *inventory, f int, s segment) int64 {
 // bookedAmount is amountOf as the books will count it.
 func (b *Board) bookedAmount(g *goal, row decide.Row, plan decide.Plan) (sum int64) {
 	if g.draws == nil {
-		return b.amountOf(row, plan, b.paid)
+		return b.amountOf(row, plan, b.paid) - b.liftedRevenue(row, plan)
 	}
 	for k, cell := range plan.Cells {
 		if m, n := &b.Problem.Mining[k], cell.Keep+cell.Enter; n > 0 && b.countsCell(row, k) {
@@ -143,6 +143,16 @@ func (b *Board) bookedAmount(g *goal, row decide.Row, plan decide.Plan) (sum int
 			if b.inRowScope(row, s.class) {
 				sum += int64(s.width) * g.draws.jobWatts(b.inventory, f, s)
 			}
+		}
+	}
+	return sum
+}
+
+// liftedRevenue returns what a row counts for a plan's miners beyond their income, such as the lead of a trial.
+func (b *Board) liftedRevenue(row decide.Row, plan decide.Plan) (sum int64) {
+	for k, cell := range plan.Cells {
+		if n := cell.Keep + cell.Enter; n > 0 && row.Measure == decide.MeasureRevenue && b.countsCell(row, k) {
+			sum += n * b.mining.lift(&b.Problem, k)
 		}
 	}
 	return sum
