@@ -350,10 +350,11 @@ func (v *values) onlyPaying(f *startFilter, request startRequest, g placementGro
 
 // proposeAll finds the candidates with fixed nodes of all queued gangs.
 func (ob *offerBuilder) proposeAll() {
+	ob.proposers = map[int]*proposer{}
 	if len(ob.inventory.groups) == len(ob.inventory.classes) {
 		return
 	}
-	ob.proposers, ob.proposals = map[int]*proposer{}, map[workload.JobID][]candidate{}
+	ob.proposals = map[workload.JobID][]candidate{}
 	for _, m := range ob.queue.byStrength {
 		j := ob.View.Jobs.Ref(m.id)
 		if widest(j.Spec.Gang) == 1 || ob.exchanges.of(j.ID) != nil {

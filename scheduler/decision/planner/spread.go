@@ -58,8 +58,8 @@ func (ob *offerBuilder) spreadPlaces(pos int, allowed []candidate, siblings map[
 		local = ob.numbers.local[pos]
 	}
 	for i, c := range allowed {
-		class := &ob.inventory.classes[c.class]
-		if !ob.headroom.atRest().draw(class.key.zone, int64(c.width)*ob.inventory.slowestWatts(c.class)) {
+		class, watts := &ob.inventory.classes[c.class], int64(c.width)*ob.inventory.slowestWatts(c.class)
+		if ob.headroom.capped(c.class) && !ob.proposerFor(class.group).open.power.clone().draw(class.key.zone, watts) {
 			continue
 		}
 		gain := ob.values.gain(c.money, c.class)

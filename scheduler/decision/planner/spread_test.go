@@ -47,3 +47,13 @@ func TestAReplicaSpreadsOnlyOverNodesThatHavePower(t *testing.T) {
 	w.serve(2, 1e6)
 	expect.Equal(t, "the nodes of two replicas", w.composed().Inventory.Local, [][]int{{0}, {0}})
 }
+
+func TestAReplicaSpreadsOnlyOverNodesWhoseJobsLeaveItPower(t *testing.T) {
+	w := cappedRacks(t, 1, 2, 9000, 450)
+	job := w.submit("job", 1, "5")
+	w.failedJustNowOn(job, "n0-1")
+	w.run()
+	w.wantOn(job, "n0-2")
+	w.serve(2, 1e6)
+	expect.Equal(t, "the nodes of the job and two replicas", w.composed().Inventory.Local, [][]int{nil, {0}, {0}})
+}
