@@ -56,6 +56,7 @@ type run struct {
 	noHash   workload.Instant // Its hashrate has been 0 since then.
 	shared   workload.Instant // A share was last accepted then.
 	moved    workload.Instant // It has named its present address since then.
+	ran      workload.Instant // Its miner was last seen running then.
 	crashing workload.Instant // Its miner has been in a crash loop since then.
 }
 
@@ -96,6 +97,11 @@ func (c *nodeCheck) takeSamples(sample func(workload.DeviceID) (workload.Sample,
 			}
 		} else {
 			r.working = 0
+		}
+		if d.Use.Kind == workload.Mining {
+			r.ran = c.now
+		} else if c.lasted(r.ran, noWorkAfter) { // A miner that waits for its restart says nothing of the pool.
+			r.noPool, r.noHash = 0, 0
 		}
 	}
 }

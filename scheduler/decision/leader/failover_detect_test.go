@@ -300,3 +300,13 @@ func TestAFailedPoolIsAvoidedOnlyByTheDevicesThatWouldUseIt(t *testing.T) {
 	expect.Equal(t, "entries of another GPU", len(c.devices[1].Avoids), 1)
 	expect.Equal(t, "entries of an ASIC", len(c.devices[2].Avoids), 0)
 }
+
+func TestAMinerThatWaitsForItsRestartBlamesNoPool(t *testing.T) {
+	noSample := func(workload.DeviceID) (workload.Sample, bool) { return workload.Sample{}, false }
+	for waited, want := range map[time.Duration]int{time.Second: 1, noWorkAfter: 0} {
+		c := checkOf(t, run{noPool: since(time.Hour), ran: since(waited)})
+		c.devices[0].Assigned.Kind, c.devices[0].Use.Kind = workload.Mining, workload.Draining
+		c.takeSamples(noSample)
+		expect.Equal(t, fmt.Sprint("starved miners after ", waited), c.evidence()[0].starved, want)
+	}
+}
