@@ -187,7 +187,9 @@ func setClock(w *world, n *node) string {
 		return string(n.id)
 	}
 	s := pick(w, w.servers)
-	s.skew += w.between(-20*time.Second, 20*time.Second) // A leader that notices more steps down.
+	step := w.between(-20*time.Second, 20*time.Second) // A leader that notices more steps down.
+	s.skew += step
+	w.clockSteps += step.Abs()
 	return s.id
 }
 

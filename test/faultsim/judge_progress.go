@@ -56,7 +56,8 @@ func (w *world) checkDevices() {
 // checkTimeLimit judges one process of a job. The time of earlier attempts only brings the end nearer.
 func (w *world) checkTimeLimit(p *proc) {
 	job := p.run.Train
-	timeout := notice + valueIf(w.drifting, 2*maxServerSkew, 0) // Two leaders may read the start and the end.
+	clockError := w.clockSteps + valueIf(w.drifting, 2*maxServerSkew, 0) // Two leaders may read the start and the end.
+	timeout := notice + clockError + w.slow["idle rounds"]
 	if limit := job.Spec.Limits.Time; limit > 0 && w.now-p.began > limit && !p.stopping {
 		w.doubt(ruleTimeLimit, fmt.Sprint("job ", job.Job), timeout, "has run for %s, want at most %s", w.now-p.began, limit)
 	}

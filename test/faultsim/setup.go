@@ -22,7 +22,9 @@ type setup struct {
 	version int
 	// drifting lets every machine's clocks run wrong.
 	drifting bool
-	leaping  bool
+	// clockSteps sums by how much faults have set the servers' clocks.
+	clockSteps time.Duration
+	leaping    bool
 	// alone says that the hall runs without Sluice.
 	alone bool
 	// slow gives some duties a longer pause, as in a large fleet.
