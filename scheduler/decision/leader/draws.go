@@ -40,6 +40,7 @@ type usage struct {
 	warm        workload.Instant // warm is the end of the warm-up; see ObserveStarts.
 	unreported  bool             // unreported says that the booked rate of 0 is only assumed for the warm-up.
 	heard       bool             // heard says that this leader has had a sample of the start.
+	rated       bool             // rated says that this leader has compared a sample with the booked rate.
 	watts, hash tracker
 	node        tracker // It follows the share of the node's own draw.
 	// pool is the last address that the device named. It is foreign if the policy lacks it.
@@ -156,6 +157,10 @@ func (u *usage) hashing(v *state.View, d *state.Device, s workload.Sample) *stat
 	if booked == unknown && (d.Hashing == nil || d.Work.Hash == 0) && rate > 0 {
 		booked = 0 // The first sample counts at once, as the planned figure may be missing or some percent off.
 	}
+	if !u.rated && booked > 0 && rate > 0 && differs(rate, booked, jump) {
+		booked = 0 // The rate has changed while no leader watched it.
+	}
+	u.rated = u.rated || rate > 0
 	next := state.Hashing{Hashrate: u.hash.add(rate, booked)}
 	switch {
 	case next.Hashrate == unknown && d.Hashing == nil && !unseen:

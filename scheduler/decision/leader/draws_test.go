@@ -142,3 +142,23 @@ func TestAMinerThatNamesNoPoolStaysWithItsStandInUntilItRestarts(t *testing.T) {
 	got, _ := u.observe(v, d, workload.Sample{Hashrate: 100})
 	expect.Equal(t, "the credited pool", got.Hashing.Spare, "former")
 }
+
+func TestANewLeaderCorrectsAnOutdatedRateAtOnce(t *testing.T) {
+	v := currentView(t)
+	d := &state.Device{Use: workload.Use{Kind: workload.Mining}, Work: state.Work{Hash: 100}, Hashing: &state.Hashing{Hashrate: 86}}
+	for name, c := range map[string]struct {
+		rates []int64
+		want  int64
+	}{
+		"the tuning has ended": {[]int64{100}, 100},
+		"noise":                {[]int64{90}, 86},
+		"a later odd sample":   {[]int64{86, 100}, 86},
+	} {
+		var u usage
+		var got *state.Hashing
+		for _, rate := range c.rates {
+			got = u.hashing(v, d, workload.Sample{Hashrate: rate})
+		}
+		expect.Equal(t, name, got.Hashrate, c.want)
+	}
+}
