@@ -103,3 +103,17 @@ func TestNoJobStopsForAGangThatNeedsAnOccupiedGPU(t *testing.T) {
 	w.run()
 	expect.Equal(t, "the cheap job's first attempt", w.s.Jobs.At(2).Attempts[0].Phase, workload.Running)
 }
+
+func TestAJobsNeighbourStaysIfAForeignProcessKeepsTheGangOut(t *testing.T) {
+	w := worldOfG1(t, 2)
+	beside := w.submit("beside", 1, "0.5")
+	neighbour := w.submit("neighbour", 1, "0.5")
+	w.run()
+	w.judge(w.s.Jobs.At(beside).Attempts[0].Devices[0], stray)
+	w.pass(20 * time.Minute)
+	w.submit("wide", 2, "9")
+	w.run()
+	w.run()
+	expect.Equal(t, "the job beside the process is preempted", w.s.Jobs.At(beside).Attempts[0].Preempted, true)
+	expect.Equal(t, "the neighbour's first attempt", w.s.Jobs.At(neighbour).Attempts[0].Phase, workload.Running)
+}
