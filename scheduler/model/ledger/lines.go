@@ -207,6 +207,14 @@ type Yield struct {
 	Integral int64              `json:"integral"`          // micro x ms / h for 10^Scale H/s
 	Unknown  int64              `json:"unknown,omitempty"` // ms without a price since the hour began
 	Before   Rebased            `json:"before,omitzero"`   // only while the book is Noting
+	Former   FormerYield        `json:"former,omitzero"`
+}
+
+// FormerYield is the price that a coin had before its present one, on the same scale.
+type FormerYield struct {
+	Until        workload.Instant `json:"until"`
+	MicroPerHour int64            `json:"micro_per_hour"`
+	Known        bool             `json:"known"`
 }
 
 // Baseline is what simpler rules would net now, for the whole fleet.

@@ -65,6 +65,15 @@ func (b *Book) SetYield(coin workload.CoinName, price workload.Hashprice, known 
 	b.Yields[coin] = y
 }
 
+// KeepFormerYield records the price that SetYield has just replaced. SetUnknownSince needs it to take back recent work.
+func (b *Book) KeepFormerYield(coin workload.CoinName, before Yield) {
+	y := b.Yields[coin]
+	if (y.Now != before.Now || y.Known != before.Known) && y.Former.Until != b.At {
+		y.Former = FormerYield{Until: b.At, MicroPerHour: before.Now.MicroPerHour, Known: before.Known}
+		b.Yields[coin] = y
+	}
+}
+
 // rebase books every interval that a coin's yield values and starts its
 // integral anew.
 func (b *Book) rebase(coin workload.CoinName) {

@@ -26,7 +26,8 @@ func (b *Book) SetUnknownSince(id workload.DeviceID, unknown Doing, since worklo
 	dropped := Recovered{Hour: hourOf(since), From: since, Device: id, Doing: iv.Doing, Millis: int64(now - since)}
 	dropped.Booked.Revenue = b.value(iv).Revenue
 
-	b.skipPrices(iv, dropped.Millis)
+	b.skipEnergyPrices(iv, since)
+	b.skipYields(iv, since)
 	b.At = since
 	dropped.Booked.Revenue -= b.value(iv).Revenue
 	b.Set(id, unknown)
@@ -34,31 +35,40 @@ func (b *Book) SetUnknownSince(id workload.DeviceID, unknown Doing, since worklo
 	return dropped
 }
 
-// skipPrices moves an interval's marks past the prices of its last milliseconds. Prices are kept only as integrals, so the
-// present ones stand for that time.
-func (b *Book) skipPrices(iv *Interval, millis int64) {
-	e, y := b.Energy[iv.Site], b.Yields[iv.Coin]
-	isWhole := millis >= int64(b.At-iv.MarkAt)
-	skip := func(mark *int64, integral, present int64) {
-		total := integral - *mark
-		if isWhole {
-			*mark = integral
-		} else if total >= 0 && present >= 0 { // A price that has just risen must leave the earlier time no negative one.
-			*mark += min(present*millis, total)
-		} else {
-			*mark += present * millis
+// skipEnergyPrices moves an interval's marks past the site's prices since an instant.
+func (b *Book) skipEnergyPrices(iv *Interval, since workload.Instant) {
+	e := b.Energy[iv.Site]
+	until := b.At
+	for i := len(e.Past) - 1; i >= 0 && since < until; i-- {
+		step := e.Past[i]
+		from := max(step.At, since)
+		millis := int64(until - from)
+		iv.MarkEnergy += (step.MicroPerKWh - step.Tier) * millis
+		iv.MarkLevy += clampPrice(workload.Rate(step.Levy)) * millis
+		iv.MarkTier += step.Tier * millis
+		if !step.Known {
+			iv.MarkNoEnergy += millis
+		}
+		until = from
+	}
+	iv.MarkNoEnergy = min(iv.MarkNoEnergy+int64(until-since), e.Unknown) // The site had no price before its first step.
+}
+
+// skipYields moves an interval's marks past its coin's prices since an instant. The former price stands for all older
+// ones, so the marks must not pass the integrals.
+func (b *Book) skipYields(iv *Interval, since workload.Instant) {
+	y := b.Yields[iv.Coin]
+	skip := func(price int64, known bool, millis workload.Instant) {
+		iv.MarkYield = min(iv.MarkYield+price*int64(millis), y.Integral)
+		if !known {
+			iv.MarkNoYield = min(iv.MarkNoYield+int64(millis), y.Unknown)
 		}
 	}
-	skip(&iv.MarkEnergy, e.Integral, e.Now.MicroPerKWh-e.Now.Tier)
-	skip(&iv.MarkLevy, e.Levied, clampPrice(workload.Rate(e.Now.Levy)))
-	skip(&iv.MarkTier, e.Tiered, e.Now.Tier)
-	if !e.Now.Known {
-		skip(&iv.MarkNoEnergy, e.Unknown, 1)
-	}
-	if y.Known {
-		skip(&iv.MarkYield, y.Integral, y.Now.MicroPerHour)
-	} else {
-		skip(&iv.MarkNoYield, y.Unknown, 1)
+	changed := max(y.Former.Until, since)
+	skip(y.Former.MicroPerHour, y.Former.Known, changed-since)
+	skip(y.Now.MicroPerHour, y.Known, b.At-changed)
+	if since == iv.MarkAt {
+		iv.MarkYield, iv.MarkNoYield = y.Integral, y.Unknown
 	}
 }
 

@@ -357,9 +357,12 @@ func (s *State) refreshYields() {
 		case !ok: // a price that went stale keeps its last value, marked
 			price = s.Book.Yields[coin].Now
 		}
-		before := s.Book.Yields[coin].Now
+		before := s.Book.Yields[coin]
 		s.Book.SetYield(coin, price, ok)
-		changed = changed || s.Book.Yields[coin].Now != before
+		if s.Has(FeatureLastHeard) {
+			s.Book.KeepFormerYield(coin, before)
+		}
+		changed = changed || s.Book.Yields[coin].Now != before.Now
 		s.recordPrice(coin)
 	}
 	if changed {
