@@ -64,3 +64,42 @@ func TestAJobsOrderCarriesItsFolderAndPowerCap(t *testing.T) {
 	v.Founded = state.Version12
 	expect.Equal(t, "the same in an older cluster", order().NoRanks, false)
 }
+
+// An agent that knows no limits by device applies the order's one limit to all of them.
+func TestAJobWithDifferentPowerLimitsHasTheLowestAsItsOwn(t *testing.T) {
+	for name, c := range map[string]struct {
+		first, second, lowest int64
+		mean                  workload.BoardWatts
+	}{
+		"the first is lower":      {200, 251, 200, 226},
+		"the second is lower":     {251, 200, 200, 226},
+		"the first has no limit":  {0, 200, 200, 250},
+		"the second has no limit": {200, 0, 200, 250},
+	} {
+		v := busyNodes(t)
+		v.Devices.Ref("n2/0").Work.PowerCap = c.first
+		v.Devices.Ref("n2/1").Work.PowerCap = c.second
+		for _, id := range []workload.DeviceID{"n2/0", "n2/1"} {
+			order := OrderOf(v, v.Devices.Ref(id)).Train
+			expect.Equal(t, name+": the limit", order.PowerCap, c.lowest)
+			expect.Equal(t, name+": the draw", order.Watts, c.mean)
+			expect.Equal(t, name+": each device's limit", order.DeviceCaps, map[workload.DeviceID]int64{"n2/0": c.first, "n2/1": c.second})
+		}
+	}
+}
+
+func TestOnlyAnAttemptsOwnDevicesGiveItLimitsByDevice(t *testing.T) {
+	for name, change := range map[string]func(*state.Device){
+		"the same limit":  func(d *state.Device) { d.Work.PowerCap = 250 },
+		"another job":     func(d *state.Device) { d.Assigned.Job++ },
+		"another attempt": func(d *state.Device) { d.Epoch++ },
+	} {
+		v := busyNodes(t)
+		v.Devices.Ref("n2/0").Work.PowerCap = 250
+		v.Devices.Ref("n2/1").Work.PowerCap = 200
+		change(v.Devices.Ref("n2/1"))
+		order := OrderOf(v, v.Devices.Ref("n2/0")).Train
+		expect.Equal(t, name+": the limit", order.PowerCap, 250)
+		expect.Equal(t, name+": each device's limit", order.DeviceCaps, nil)
+	}
+}
