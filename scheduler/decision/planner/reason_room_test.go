@@ -16,8 +16,10 @@ func TestAGangAcrossClassesNamesTheMemoryThatItLacks(t *testing.T) {
 	w.machine("n2", "north/air/r2", 2)
 	w.startNow(2, "1", gangPerNode(1), memory(70))
 	gang := w.submit("gang", 2, "1", gangPerNode(0), memory(70))
+	together := w.submit("together", 2, "1", gangPerNode(2), memory(70))
 	w.run()
 	w.wantJob(gang, workload.Queued, workload.CodeNodeResources)
+	w.wantJob(together, workload.Queued, workload.CodeNoFit) // No node has two free GPUs.
 }
 
 func TestAGangAcrossClassesNamesTheDwellInItsWay(t *testing.T) {

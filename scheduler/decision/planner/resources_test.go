@@ -367,6 +367,29 @@ func TestAJobReturnsToTheNodeThatFailedItIfNoOtherHasItsMemory(t *testing.T) {
 	w.wantOn(id, "n2")
 }
 
+func TestAJobBehindAHoldSaysWhatTheOtherNodesHaveLeft(t *testing.T) {
+	w := newWorld(t)
+	w.machine("n1", "north", 2)
+	w.startNow(1, "1", memory(60))
+	w.machine("n2", "north", 2)
+	w.startNow(1, "1", memory(50))
+	first, second := w.submit("first", 1, "1", memory(70)), w.submit("second", 1, "0.9", memory(70))
+	w.run()
+	w.wantSentence(first, "It needs 70.0 GiB of memory on a node, and the best node with free GPUs has only 50.0 GiB left.")
+	w.wantSentence(second, "It needs 70.0 GiB of memory on a node, and the best node with free GPUs has only 40.0 GiB left.")
+}
+
+func TestABoundJobSaysWhatItsOwnNodeHasLeft(t *testing.T) {
+	w := newWorld(t)
+	w.machine("n1", "north", 2)
+	w.startNow(1, "1", memory(60))
+	w.machine("n2", "north", 2)
+	id := w.submit("bound", 1, "1", memory(70), ckpt("/data/ck"))
+	w.patchJob(id, func(j *state.Job) { j.CheckpointNodes = []workload.NodeID{"n1"} })
+	w.run()
+	w.wantSentence(id, "It needs 70.0 GiB of memory on a node, and the best node with free GPUs has only 40.0 GiB left.")
+}
+
 // besideAFullNode has a replica that has crashed twice, while the other node has a vacant GPU but too little memory.
 func besideAFullNode(t *testing.T, gpus int) (w *world, replica workload.JobID, devices []workload.DeviceID) {
 	w = newWorld(t, "{kind: Tenant, name: default, billing: internal}")
