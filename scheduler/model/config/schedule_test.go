@@ -175,6 +175,68 @@ func TestALaterBoundKeepsItsUseWhenTodaysTermsChange(t *testing.T) {
 	expect.Equal(t, "April", termsOn(got, "2030-04-01"), termsOn(&stored, "2030-04-01"))
 }
 
+func TestALaterBoundInheritsOnlyTermsThatCountTheSameAndLast(t *testing.T) {
+	const april = "2030-04-01"
+	stored := Target{Use: "training", Measure: MeasurePower, Min: &Bound{Value: 1}, Schedule: []TargetStep{{From: april, Min: &Bound{Value: 2}}}}
+	for name, tt := range map[string]struct {
+		change   func(*Target)
+		inherits bool
+	}{
+		"terms without an end":       {func(*Target) {}, true},
+		"terms that end on that day": {func(t *Target) { t.Until = april }, true},
+		"terms that end before it":   {func(t *Target) { t.Until = "2030-03-31" }, false},
+		"another use":                {func(t *Target) { t.Use = "mining" }, false},
+		"another measure":            {func(t *Target) { t.Measure = MeasureRevenue }, false},
+		"another unit":               {func(t *Target) { t.Min.Unit = UnitWatt }, false},
+	} {
+		next := Target{Use: "training", Measure: MeasurePower, Min: &Bound{Value: 3}, Tier: 1}
+		tt.change(&next)
+		want := stored
+		if tt.inherits {
+			want.Tier = next.Tier
+		}
+		expect.Equal(t, name, termsOn(stored.ReplacedBy(next, "2030-01-01"), april), termsOn(&want, april))
+	}
+}
+
+func TestALaterTargetKeepsOnlyEarlierTermsThatStillCount(t *testing.T) {
+	const today = "2030-02-01"
+	next := Target{Use: "training", Measure: MeasurePower, Min: &Bound{Value: 2}, From: "2030-04-01"}
+	for name, tt := range map[string]struct {
+		change func(*Target)
+		kept   bool
+	}{
+		"they end today":           {func(t *Target) { t.Until = today }, true},
+		"they ended yesterday":     {func(t *Target) { t.Until = "2030-01-31" }, false},
+		"the same, in force today": {func(t *Target) { t.From = today }, true},
+		"the same, from tomorrow":  {func(t *Target) { t.From = "2030-02-02" }, false},
+		"others from the same day": {func(t *Target) { t.From, t.Tier = next.From, 1 }, false},
+		"ended, but with a new step": {func(t *Target) {
+			t.Until, t.Schedule = "2030-01-15", []TargetStep{stepTo(&Target{Use: "mining", From: "2030-03-01"})}
+		}, true},
+	} {
+		stored := next
+		stored.From = "2030-01-01"
+		tt.change(&stored)
+		want := next.From
+		if tt.kept {
+			want = stored.From
+		}
+		expect.Equal(t, name+": the first day", stored.ReplacedBy(next, today).From, want)
+	}
+}
+
+func TestATargetListsTheDaysOnWhichItChanges(t *testing.T) {
+	target := Target{Use: "training", Measure: MeasurePower, From: "2030-01-01", Until: "2030-12-31",
+		Glide: []GlidePoint{{"2030-01-01", Bound{Value: 1}}, {"2030-02-01", Bound{Value: 2}}, {"2030-05-01", Bound{Value: 3}}},
+		Schedule: []TargetStep{
+			{From: "2030-04-01", Min: &Bound{Value: 4}}, // It ends the path before its point in May.
+			{From: "2030-06-01", Use: "mining", Measure: MeasurePower, Until: "2030-09-01", Glide: []GlidePoint{{"2030-07-01", Bound{Value: 5}}}},
+		}}
+	expect.Equal(t, "changes", target.ChangeDays(), []Date{"2030-01-01", "2030-02-01", "2030-04-01", "2030-06-01", "2030-07-01"})
+	expect.Equal(t, "last days", target.LastDays(), []Date{"2030-12-31", "", "2030-09-01"})
+}
+
 func TestAssigningAStepKeepsTheOrderOfDates(t *testing.T) {
 	d, _ := scheduledPolicy(t, "{kind: Tenant, name: nova, schedule: [{guarantee: 0 GPU}, {from: 2030-09-01, guarantee: 0 GPU}]}").Get(Key{KindTenant, "nova"})
 	for _, text := range []string{"schedule[2030-06-01].guarantee=2 GPU", "schedule[from=2030-03-01].guarantee=1 GPU", "schedule[2030-06-01].guarantee=3 GPU"} {
