@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/sluice-project/sluice/test/expect"
@@ -67,6 +68,62 @@ func TestRecoveredWorkIsBookedAsIfItHadBeenSeen(t *testing.T) {
 			expect.Equal(t, name+": unknown time", UnknownMillis(late.Hours), 5*oneHour/8)
 			expect.Equal(t, name+": more than is unknown", late.Recover("n/0", noon, end, do), nil)
 		}
+	}
+}
+
+func TestUnknownTimeFromThePastIsBookedAsIfItHadBeenSetThen(t *testing.T) {
+	const began, now = noon + oneHour/4, noon + 3*oneHour/4
+	withEnergy := func(step Step) func() *Book {
+		return func() *Book {
+			b := pricedBook()
+			b.SetEnergy("s", []Step{step})
+			return b
+		}
+	}
+	for name, newBook := range map[string]func() *Book{
+		"priced":   pricedBook,
+		"unpriced": unpricedBook,
+		"tiered":   withEnergy(Step{At: noon, MicroPerKWh: 100, Tier: 20, Known: true}),
+		"negative": withEnergy(Step{At: noon, MicroPerKWh: -100, Known: true}),
+	} {
+		for since, from := range map[workload.Instant]workload.Instant{noon: began, noon + halfHour: noon + halfHour, now + 1: now} {
+			for _, do := range []Doing{kilowattMiner, kilowattJob} {
+				prompt, late := newBook(), newBook()
+				for _, b := range []*Book{prompt, late} {
+					b.Advance(began)
+					b.Set("n/0", do)
+				}
+				prompt.Advance(from)
+				prompt.Set("n/0", unseenUse)
+				prompt.Advance(now)
+				late.Advance(now)
+				counted := late.Totals().Revenue
+				dropped := late.SetUnknownSince("n/0", unseenUse, since)
+
+				what := fmt.Sprintf("%s, %v since %s", name, do.Use.Kind, since.Sub(noon))
+				expect.NoError(t, late.Check())
+				expect.Equal(t, what, late.Totals(), prompt.Totals())
+				expect.Equal(t, what+": the dropped work", dropped, Recovered{Hour: noon, From: from, Device: "n/0", Doing: do,
+					Millis: int64(now - from), Booked: Booked{Revenue: counted - prompt.Totals().Revenue}})
+			}
+		}
+	}
+}
+
+func TestUnknownTimeFromBeforeAChangeOfPriceLeavesNoNegativeCost(t *testing.T) {
+	for name, c := range map[string]struct {
+		since workload.Instant
+		price int64
+	}{
+		"a part of the interval, and a rise": {noon + oneHour/4, 10_000},
+		"the whole interval, and a fall":     {noon, 10},
+	} {
+		b := pricedBook()
+		b.Set("n/0", kilowattJob)
+		b.SetEnergy("s", []Step{{At: noon + halfHour, MicroPerKWh: c.price, Known: true}})
+		b.Advance(noon + 3*oneHour/4)
+		b.SetUnknownSince("n/0", unseenUse, c.since)
+		expect.Equal(t, name+": cost", b.Totals().Energy, 0)
 	}
 }
 
