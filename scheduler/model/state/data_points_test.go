@@ -207,6 +207,17 @@ func TestACheckpointWithoutItsFolderDoesNotCount(t *testing.T) {
 	}
 }
 
+func TestTheFolderOfARestorePointWaitsBrieflyForTheEndOfASave(t *testing.T) {
+	r := newReportingJob(t, "a")
+	r.every = 45
+	for _, point := range []string{"the first point", "a later point"} {
+		r.runUntilUnpaired()
+		expect.Equal(t, point+": the next upload", r.upload().Copy.Kind, workload.CopyFolder)
+		expect.Equal(t, point+": its wait", r.job().NextCopy(workload.CopyFolder).ForceAt.Sub(r.Wall), pairQuietWait)
+		r.run(30)
+	}
+}
+
 func TestAJobWhoseFolderGetsNoCopyResumesFromItsNewestCheckpoint(t *testing.T) {
 	for name, fail := range map[string]func(*reportingJob){
 		"an obstacle": func(r *reportingJob) { r.report = failing(workload.CopyFolder) },
