@@ -1,10 +1,12 @@
 package cluster
 
 import (
+	"log/slog"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -21,6 +23,9 @@ func TestWhatCountsAsAnOutage(t *testing.T) {
 	}{
 		"a power cut":                  {[]sighting{crashed}, rebooted(70 * time.Second), 70 * time.Second},
 		"a crash and a quick restart":  {[]sighting{crashed}, later(10 * time.Second), 0},
+		"the shortest outage":          {[]sighting{crashed}, later(minOutage), minOutage},
+		"the shortest orderly one":     {[]sighting{stopped}, later(minOrderlyOutage), minOrderlyOutage},
+		"a crash, and then a stop":     {[]sighting{crashed, stopped}, later(time.Minute), time.Minute},
 		"an orderly reboot":            {[]sighting{stopped}, rebooted(2 * time.Minute), 0},
 		"a long orderly stop":          {[]sighting{stopped}, later(time.Hour), time.Hour},
 		"a clock that was set forward": {[]sighting{crashed}, moment{start.Wall.Add(time.Hour), start.Boot, start.Uptime + time.Second}, 0},
@@ -50,4 +55,31 @@ func TestAFollowerRemembersAGapForItsNewLeader(t *testing.T) {
 	expect.Equal(t, "just after the gap", r.describe(at(time.Hour+time.Second)).GetAgoMs(), (time.Hour + time.Second).Milliseconds())
 	r.observe(at(time.Hour + minOutage))
 	expect.Equal(t, "later", r.describe(at(time.Hour+minOutage)).GetAgoMs(), 0)
+}
+
+func TestAStopIsOrderlyOnlyIfALeaderWasAtWork(t *testing.T) {
+	start := reading{wall: 1_800_000_000 * time.Second, steady: time.Hour}
+	for what, c := range map[string]struct {
+		sawLeader bool
+		stopAfter time.Duration
+		orderly   bool
+	}{
+		"a stop under a leader":   {true, minOutage - time.Millisecond, true},
+		"a stop during an outage": {true, minOutage, false},
+		"no leader so far":        {false, 0, false},
+	} {
+		env, now := part.Env{Dir: t.TempDir(), Logger: slog.New(slog.DiscardHandler)}, start
+		s := &Service{Env: env, wall: wallWatch{read: func() reading { return now }}}
+		var want sighting
+		if c.sawLeader {
+			want = sighting{s.readMoment(), c.orderly}
+			s.lastLed.observe(s.readMoment())
+			expect.NoError(t, s.saveLastLed(s.lastLed.newest()))
+		}
+		now = reading{start.wall + c.stopAfter, start.steady + c.stopAfter}
+		s.RecordStop()
+		restarted := &Service{Env: env}
+		restarted.loadLastLed()
+		expect.Equal(t, what, restarted.lastLed.newest(), want)
+	}
 }
