@@ -4,10 +4,12 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -129,6 +131,37 @@ func TestGPUsWithOneUseKeepIt(t *testing.T) {
 	want := []ModelSplit{{"both", 4, 4}, {"jobs", 4, 0}, {"miner", 0, 4}, {"unwanted", 0, 4}}
 	if got := s.SplitByModel(best); !slices.Equal(got, want) {
 		t.Errorf("got the split %+v, want %+v", got, want)
+	}
+}
+
+func TestTheSplitSearchVariesOnlyGPUsWithBothUses(t *testing.T) {
+	for both, want := range map[int]int{0: 1, 2: 3, 12: maxSplitPlays} {
+		s := gpuHall(t, []cards{
+			{model: "both", count: both, speed: 1, usdPerDay: 2},
+			{model: "jobs", count: 2, speed: 1},
+			{model: "miner", count: 2, usdPerDay: 2},
+		}, 1)
+		s.Jobs = []Job{job(begin, 1, time.Hour, 1_000_000)}
+		search := s.NewSplitSearch()
+		expect.Equal(t, fmt.Sprint("the most plays with ", both, " GPUs that have both uses"), search.MaxPlays(), want)
+		var played []Split
+		for range want + 1 {
+			splits, err := search.Next(uninterrupted)
+			expect.NoError(t, err)
+			for _, split := range splits {
+				byModel := s.SplitByModel(split)
+				expect.Equal(t, "the GPUs with one use", byModel[len(byModel)-2:], []ModelSplit{{"jobs", 2, 0}, {"miner", 0, 2}})
+				if slices.ContainsFunc(played, func(other Split) bool { return maps.Equal(split, other) }) {
+					t.Errorf("got the split %+v twice, want it once", byModel)
+				}
+				search.Record(split, 0)
+				played = append(played, split)
+			}
+		}
+		if len(played) == 0 || len(played) > want {
+			t.Fatalf("got %d plays, want 1 to %d", len(played), want)
+		}
+		expect.Equal(t, "the mining GPUs of the first play", len(played[0]), both+2)
 	}
 }
 
