@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -105,6 +106,51 @@ func TestACoolingCardShowsItsTemperatureAndNeedsNoRepair(t *testing.T) {
 		if text := step.String() + i.Next; strings.Contains(text, "repair") || !strings.Contains(text, "returns by itself") {
 			t.Errorf("got the advice %q, want one that says that it returns by itself", text)
 		}
+	}
+}
+
+func TestAChangeFromOutsideIsHarmlessOnlyOnAWatchedMachine(t *testing.T) {
+	watched := func(d *state.Device) { d.Intended = state.IntentWatched }
+	steered := func(*state.Device) {}
+	pays := func(d *state.Device) {
+		d.Payees = &state.Payees{Slots: []state.Payee{{Account: "x", Party: workload.PartyOwner}}}
+	}
+	type outcome struct {
+		kind     Kind
+		severity string
+		text     string
+		action   nextstep.Action
+		costs    bool
+	}
+	const stopped, changed = "It has stopped: why", "Changed from outside: why"
+	for name, c := range map[string]struct {
+		code   string
+		change func(*state.Device)
+		want   outcome
+	}{
+		"asleep":                {workload.FaultAsleep, steered, outcome{Foreign, SeverityWarning, stopped, nextstep.ReleaseDevice, true}},
+		"asleep and parked":     {workload.FaultAsleep, parked, outcome{Foreign, SeverityWarning, stopped, nextstep.ReleaseDevice, false}},
+		"asleep and watched":    {workload.FaultAsleep, watched, outcome{Foreign, SeverityInfo, stopped, nextstep.ExplainDevice, false}},
+		"contested and watched": {workload.FaultContested, watched, outcome{Foreign, SeverityInfo, changed, nextstep.ExplainDevice, false}},
+		"contested": {workload.FaultContested, pays,
+			outcome{DoesNotObey, SeverityCritical, changed + `; it is set to pay the account "x"`, nextstep.ReleaseDevice, false}},
+		"undone": {workload.FaultUndone, pays, outcome{Foreign, SeverityWarning, changed, nextstep.ExplainDevice, false}},
+	} {
+		f := world(t)
+		edit(f, func(d *state.Device) {
+			d.SetCondition(c.code, "why")
+			c.change(d)
+			if c.code == workload.FaultAsleep {
+				d.Use = workload.Use{Kind: workload.Parked}
+			}
+		}, 0)
+		var got []outcome
+		for _, i := range List(withSuspects(f)) {
+			got = append(got, outcome{i.Kind, i.Severity(), i.Text, i.Step.Action, i.Cost > 0})
+			expect.Equal(t, name+": the code", i.Code, string(workload.CodeForeign))
+			expect.Equal(t, name+": nothing needs doing", strings.HasPrefix(i.Next, "nothing"), c.want.severity == SeverityInfo)
+		}
+		expect.Equal(t, name, got, []outcome{c.want})
 	}
 }
 
