@@ -133,7 +133,7 @@ func composeAfter(last *Board, v *state.View, written *config.Set, now, wall wor
 
 func (b *Board) findExchanges() exchanges {
 	match := exchangeBuilder{base: b.base, filter: b.filter, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
-		queue: b.queue, dwell: b.dwell, values: b.values}
+		queue: b.queue, dwell: b.dwell, values: b.values, cells: b.Problem.Mining}
 	return match.build()
 }
 

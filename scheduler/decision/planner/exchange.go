@@ -37,11 +37,12 @@ type exchangeBuilder struct {
 	queue     *queue
 	dwell     *dwell
 	values    *values
+	cells     []decide.MiningCell
 
 	gone map[workload.JobID]bool // victims of earlier exchanges
 	used map[int]bool            // devices of earlier exchanges
 
-	unused *powerLeft // It is what the caps leave beside all orders and earlier exchanges, or nil until needed.
+	spare *sparePower // It is nil until needed.
 
 	holders  *holders        // It is nil until needed.
 	searched map[kinKey]bool // These kinds with a request have had their search for victims.
@@ -111,7 +112,8 @@ func (xb *exchangeBuilder) exchangeFor(k *kin, earlier exchanges) (exchange, boo
 		for _, v := range victims {
 			loss += v.loss
 		}
-		if m.level != guaranteed && !xb.repays(m, victims, gain-loss) || !xb.takePower(j, devices) {
+		choice := victimChoice{devices: devices, victims: victims, gain: gain, loss: loss}
+		if m.level != guaranteed && !xb.repays(m, victims, gain-loss) || !xb.takePower(m, choice) {
 			continue
 		}
 		return newExchange(j.ID, devices, victims), true
@@ -125,42 +127,6 @@ func newExchange(job workload.JobID, devices []int, victims []victim) exchange {
 		ids = append(ids, v.id)
 	}
 	return exchange{job: job, devices: devices, victims: ids}
-}
-
-// takePower reserves what a job adds to the draw of some devices, and reports whether the caps have it without any further
-// stop.
-func (xb *exchangeBuilder) takePower(j *state.Job, devices []int) bool {
-	var left *powerLeft
-	for _, s := range xb.paces.segmentsOn(j, devices) {
-		watts := s.money.Watts * int64(s.width)
-		for _, i := range devices {
-			if xb.inventory.units[i].class == s.class {
-				watts -= xb.View.OrderedWatts(xb.inventory.states[i])
-			}
-		}
-		if watts <= 0 || !xb.headroom.capped(s.class) {
-			continue
-		}
-		if left == nil {
-			left = xb.unusedPower().clone()
-		}
-		if !left.draw(xb.inventory.classes[s.class].key.zone, watts) {
-			return false
-		}
-	}
-	xb.unused = cmp.Or(left, xb.unused)
-	return true
-}
-
-func (xb *exchangeBuilder) unusedPower() *powerLeft {
-	if xb.unused == nil {
-		xb.unused = xb.headroom.atRest()
-		for i, d := range xb.inventory.states {
-			c := &xb.inventory.classes[xb.inventory.units[i].class]
-			xb.unused.draw(c.key.zone, max(xb.View.OrderedWatts(d)-c.idle.Watts, 0))
-		}
-	}
-	return xb.unused
 }
 
 // hasRoom reports whether a bound job finds free devices in the group of a class.

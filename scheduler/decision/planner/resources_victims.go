@@ -27,7 +27,8 @@ type victimSearch struct {
 type victimChoice struct {
 	devices []int
 	victims []victim
-	loss    workload.Rate
+	// gain is what the job counts for there, and loss what the victims lose, both per hour.
+	gain, loss workload.Rate
 }
 
 // needsVictims reports whether a job with a request has no room, and the solver would not make any.
@@ -70,7 +71,7 @@ func (xb *exchangeBuilder) exchangeWithResources(m member, request startRequest,
 	}
 	slices.SortStableFunc(choices, func(x, y victimChoice) int { return cmp.Compare(x.loss, y.loss) })
 	for _, choice := range choices {
-		if xb.takePower(j, choice.devices) {
+		if xb.takePower(m, choice) {
 			return newExchange(j.ID, choice.devices, choice.victims), true
 		}
 	}
@@ -90,6 +91,7 @@ func (s *victimSearch) inGroup(g placementGroup) (victimChoice, bool) {
 	if !found || len(all.victims) == 0 {
 		return victimChoice{}, false
 	}
+	all.gain = s.gain
 	start := s.filter.candidateOn(s.request, all.devices)
 	if s.filter.refusing(start) != nil {
 		return victimChoice{}, false

@@ -1,0 +1,36 @@
+package planner
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A cheap job holds the memory of a node with two GPUs. The cap has no power for the second GPU while n2's work goes on.
+func TestAJobThatPreemptsForMemoryTakesOnlyMinersPower(t *testing.T) {
+	for name, c := range map[string]struct {
+		otherJobs int
+		want      map[string]int
+	}{
+		"beside miners": {0, map[string]int{"job 2": 2, "KAS": 1, "parked": 1}},
+		"beside jobs":   {2, map[string]int{"job 1": 1, "job 2": 1, "job 3": 1, "parked": 1}},
+	} {
+		w := newWorld(t, "{kind: Site, name: north, zone: UTC, tariff: flat, power: {cap: 950W}}")
+		w.sizedNode("n2", "north", "g1", 2, workload.Machine{Memory: 10 << 30, Processors: 16})
+		for range c.otherJobs {
+			w.startNow(1, "20")
+		}
+		w.run()
+		w.machine("n1", "north", 2)
+		w.startNow(1, "0.5", memory(60))
+		w.pass(time.Hour)
+		w.run()
+		w.submit("wide", 2, "9", memory(70))
+		w.run()
+		w.run()
+		expect.Equal(t, name, w.uses(), c.want)
+		w.settled()
+	}
+}
