@@ -14,17 +14,23 @@ const smallFleet = 40
 // devices, such as three small miners for two large ones, which neither rounding nor single changes find. Where gangs
 // span classes it also looks for profit, as seating and packs cannot move them.
 func (l *ladder) searchSmallFleet() {
-	forTargets := l.mayMissLess()
-	if !forTargets && l.in.spans == nil {
+	switch {
+	case l.mayMissLess():
+		l.searchPlans(l.b.Nodes, l.in.spans == nil)
+	case l.in.spans != nil:
+		l.searchPlans(l.b.Nodes/8, false)
+	default:
 		l.searchMiners()
-		return
 	}
-	budget := l.b.Nodes
-	if !forTargets {
-		budget /= 8
+	if l.in.spans == nil && anyPositive(l.s.shorts()) && slices.Contains(l.s.offer, decide.None) {
+		l.searchPlans(l.b.Nodes/32, false) // A missed target distorts the prices by which single changes choose a job's class.
 	}
+}
+
+// searchPlans tries all places of the jobs with all mixes of miners, for at most so many steps.
+func (l *ladder) searchPlans(budget int64, targetsOnly bool) {
 	e := newSearcher(l.s, budget)
-	e.shortBound, e.targetsOnly = newShortBound(l.in, e.jobs), l.in.spans == nil
+	e.shortBound, e.targetsOnly = newShortBound(l.in, e.jobs), targetsOnly
 	e.job(0)
 	l.work.Nodes += budget - max(0, e.nodes)
 	if !e.done && !slices.Equal(e.short, l.s.shorts()) { // The search ended before it had found the most profit.

@@ -88,3 +88,21 @@ func TestASmallFleetFillsItsCapWithTheBestMixOfMiners(t *testing.T) {
 		}
 	}
 }
+
+// The cap carries one job, and only a job on class 0 comes as near to the floor as the running one.
+func TestAHigherBidReplacesAJobUnderAMissedFloor(t *testing.T) {
+	p := decide.Problem{Tenants: 1, Policy: decide.Policy{HorizonMinutes: 60}}
+	p.Zones = []decide.Zone{{Parent: decide.None, CapW: 740, EnergyMicroPerKWh: 40_000}}
+	p.Jobs = []decide.Job{{Current: 0, KillMicro: 40_000}, {Current: decide.None}}
+	p.Offers = []decide.Offer{{Job: 0, Class: 0, Width: 1, NetMicroPerHour: 600_000, WattsMeter: 560}}
+	for c, watts := range []int64{560, 500, 300, 310, 320, 360} {
+		p.Classes = append(p.Classes, decide.Class{Devices: 2, IdleWatts: 15, Trainable: true})
+		p.Offers = append(p.Offers, decide.Offer{Job: 1, Class: c, Width: 1, NetMicroPerHour: 770_000, WattsMeter: watts})
+	}
+	p.Rows = []decide.Row{{Kind: decide.RowAmount, Sense: decide.AtLeast, Part: decide.PartJobs, Measure: decide.MeasurePower, Limit: 729}}
+	r, _ := Solve(&p, nil, decide.Budget{})
+	mustVerify(t, &p, &r)
+	if want := []int{decide.None, 1}; !slices.Equal(r.Plan.Jobs, want) {
+		t.Errorf("got the offers %v, want %v", r.Plan.Jobs, want)
+	}
+}
