@@ -93,6 +93,57 @@ func TestAReleasedAgentsRecordOpens(t *testing.T) {
 	expect.NoError(t, json.Unmarshal([]byte(`{"phase": "service", "code": "xid-79", "boot": "b0"}`), &s))
 	_, effect := Step(s, idle, 1)
 	expect.Equal(t, "after a reboot", effect, DoTest)
+
+	var hot State
+	expect.NoError(t, json.Unmarshal([]byte(`{"phase": "service", "code": "hot", "text": "97 °C", "blocker": "cut off 3 times"}`), &hot))
+	expect.Equal(t, "phase, blocker and text after stops for heat", []any{hot.Phase, hot.Blocker, hot.Faults[0].Text}, []any{Cooling, "", "97 °C"})
+}
+
+func TestARepairGoesOnFromAReleasedAgentsRecord(t *testing.T) {
+	for phase, c := range map[Phase]struct {
+		events []Event
+		asked  []Effect
+		want   string
+	}{
+		Draining:  {[]Event{idle}, []Effect{DoReset}, "xid-62 quarantined"},
+		Testing:   {[]Event{TestDone{OK: true}, idle}, nil, "xid-62 probation"},
+		Probation: {[]Event{idle}, nil, "xid-62 probation"},
+		Serviced:  {[]Event{idle}, nil, "xid-62 quarantined"},
+	} {
+		var s State
+		record := fmt.Sprintf(`{"phase": %q, "since": %d, "code": "xid-62", "boot": "b1"}`, phase, start)
+		expect.NoError(t, json.Unmarshal([]byte(record), &s))
+		s, asked := walk(s, c.events...)
+		expect.Equal(t, string(phase), []any{asked, stages(s)}, []any{c.asked, []string{c.want}})
+	}
+}
+
+func TestAReleasedAgentReadsTheStrongestFaultAndTheWarning(t *testing.T) {
+	type record struct {
+		Phase            Phase
+		Code, Text, Note string
+		Warned           workload.Instant
+	}
+	reset := ResetDone{OK: true}
+	for name, c := range map[string]struct {
+		events []Event
+		want   record
+	}{
+		"service before a reset": {[]Event{halt, badRows}, record{Phase: Serviced, Code: "xid-64", Text: "rows"}},
+		"a test before cooling":  {[]Event{heat, halt, idle, reset}, record{Phase: Testing, Code: "xid-62", Text: "halt"}},
+		"heat by its old name":   {[]Event{heat}, record{Phase: Cooling, Code: workload.FaultHot, Text: "97 °C"}},
+		"a probation":            {[]Event{halt, idle, reset, TestDone{OK: true}}, record{Phase: Probation, Code: "xid-62", Text: "halt"}},
+	} {
+		s, _ := walk(State{}, c.events...)
+		c.want.Note = "many errors"
+		c.want.Warned = start.Add(time.Hour)
+		s, _ = Step(s, Told{Code: "xid-92", Text: c.want.Note, Remedy: workload.RemedyWarn}, c.want.Warned)
+		data, err := json.Marshal(s)
+		expect.NoError(t, err)
+		var got record
+		expect.NoError(t, json.Unmarshal(data, &got))
+		expect.Equal(t, name, got, c.want)
+	}
 }
 
 func TestTheRecordKeepsAllFaultsAndServesADowngrade(t *testing.T) {
