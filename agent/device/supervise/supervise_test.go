@@ -184,6 +184,95 @@ func TestAPoolsOutageRestartsNothing(t *testing.T) {
 	}
 }
 
+func TestMachinesBlameTheirPoolOnlyIfNoneWorksForIt(t *testing.T) {
+	brokenFan := func(in *Input) { in.Sample.FanFault = "fan 2 has stopped" }
+	for name, c := range map[string]struct {
+		first, second []fault // The third machine always stalls.
+		want          string
+	}{
+		"all stall":                   {[]fault{zeroRate}, []fault{zeroRate}, workload.FaultPoolDown},
+		"one works":                   {nil, []fault{zeroRate}, workload.FaultHung},
+		"one hashes without the pool": {[]fault{noPool}, []fault{zeroRate}, workload.FaultPoolDown},
+		"the others have broken fans": {[]fault{zeroRate, brokenFan}, []fault{zeroRate, brokenFan}, workload.FaultHung},
+	} {
+		faults := map[workload.DeviceID][]fault{"n/0": c.first, "n/1": c.second, "n/2": {zeroRate}}
+		each := func(in *Input) {
+			for _, f := range faults[in.Device.ID] {
+				f(in)
+			}
+		}
+		n := newNode(workload.ASIC, 3, "a:1").play(time.Hour).play(2*time.Minute, each)
+		expect.Equal(t, name+": fault", n.Describe(n.devices[2]).Code, c.want)
+		expect.Equal(t, name+": restarted", len(n.play(10*time.Minute, each).actions) > 0, c.want == workload.FaultHung)
+	}
+}
+
+func TestProbesThatNeverSucceededBlameNoPool(t *testing.T) {
+	for _, n := range []*node{asic(), gpu(), newNode(workload.GPU, 1, "a:1", "b:1")} {
+		n.Supervisor = New(Rules{}, &n.memory)
+		n.Probed("a:1", false)
+		n.Probed("b:1", false)
+		n.play(time.Hour).play(time.Minute, zeroRate, n.noShares)
+		expect.Equal(t, fmt.Sprint(n.devices[0].Kind, " with ", n.order.Mine.Endpoints), n.fault(), workload.FaultHung)
+	}
+}
+
+func TestTheRemedyThatIsDueFirstGoesFirst(t *testing.T) {
+	var rejected int64
+	rejectsHalf := func(in *Input) {
+		rejected++
+		in.Stats.Rejected = rejected
+	}
+	for name, c := range map[string]struct {
+		n    *node
+		weak fault
+		want string
+	}{
+		"a machine tries its backup pool long before a reboot": {asic(), deadBoard, "next"},
+		"a weak card without a backup pool is restarted soon":  {gpu(), percent(50), "restart"},
+	} {
+		n := c.n
+		n.order.MayReboot = true
+		took := n.play(time.Hour).until(func() bool { return len(n.actions) > 0 }, c.weak, rejectsHalf)
+		expect.Equal(t, fmt.Sprint(name, ", after ", took), n.actions, []string{c.want})
+	}
+}
+
+func TestAFaultSaysWhatHasNotHelpedAndKeepsItsStart(t *testing.T) {
+	n := asic()
+	n.order.MayReboot = true
+	hangs := []fault{zeroRate, idle, n.noShares}
+	hung := func() workload.DeviceCondition {
+		c, _ := n.Describe(n.devices[0]).Conditions.Find(workload.FaultHung)
+		return c
+	}
+	n.play(time.Hour).play(time.Minute, hangs...)
+	first := hung()
+	expect.Equal(t, "the first message", first.Message, "its hashrate has fallen to 0")
+	for _, tried := range []string{"1 restart", "1 restart and 1 reboot", "2 restarts and 1 reboot"} {
+		before := hung().Message
+		n.until(func() bool { return hung().Message != before }, hangs...)
+		expect.Equal(t, "the message", hung().Message, "it has not begun to hash, long after its warm-up; "+tried+" did not help")
+		expect.Equal(t, "the start after "+tried, hung().Since, first.Since)
+	}
+	n.play(time.Hour).play(time.Minute, hangs...)
+	expect.Equal(t, "the message after a good hour", hung().Message, first.Message)
+}
+
+func TestTheEndOfOneFaultLeavesTheOthers(t *testing.T) {
+	n := asic().play(time.Hour, deadBoard)
+	conditions := func() workload.Conditions { return n.Describe(n.devices[0]).Conditions }
+	board := conditions()
+	n.play(5*time.Minute, silent, n.noShares)
+	expect.Equal(t, "conditions while it does not answer", len(conditions()), 2)
+	n.Dirty = false
+	n.play(tick, deadBoard)
+	expect.Equal(t, "conditions once it answers", conditions(), board)
+	expect.Equal(t, "the end is to be saved", n.Dirty, true)
+	n.play(time.Hour)
+	expect.Equal(t, "devices in the record after the repair", len(n.memory.Faults), 0)
+}
+
 func TestAMachineThatAnswersAgainLosesItsFault(t *testing.T) {
 	n := asic().play(time.Hour)
 	expect.Equal(t, "unplugged", n.play(10*time.Minute, silent, n.noShares).fault(), workload.FaultNoReading)
