@@ -1,6 +1,8 @@
 package fleet_test
 
 import (
+	"bytes"
+	"log/slog"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -158,6 +160,29 @@ func TestADamagedRecordIsRebuilt(t *testing.T) {
 		defer d.Close()
 		wantNames(b, d, map[string]string{first: m.UUID()})
 	})
+}
+
+func TestTheLogSaysWhenTheRecordCannotBeKept(t *testing.T) {
+	t.Parallel()
+	for _, blocked := range []bool{false, true} {
+		minertest.OnBench(t, parse.Antminer, false, func(b *minertest.Bench) {
+			m := plug(b, first, "one", "acme.1", false)
+			if blocked {
+				expect.NoError(b.T, os.MkdirAll(filepath.Join(string(b.Memory), "machines.json", "in the way"), 0o700))
+			}
+			var log bytes.Buffer
+			targets, _ := fleet.Targets(first)
+			f := fleet.Start(fleet.Config{Targets: targets, Logins: control.Logins{{Family: parse.Antminer, Login: m.Login}},
+				Memory: b.Memory, Dial: b.Dial, Log: slog.New(slog.NewTextHandler(&log, nil))})
+			wantNames(b, f.Drivers()[0].(*fleet.Driver), map[string]string{first: m.UUID()})
+			f.Close()
+			for _, message := range []string{"last addresses cannot be read", "addresses are not saved"} {
+				if got := strings.Contains(log.String(), message); got != blocked {
+					b.Errorf("%q is in the log: got %t, want %t\n%s", message, got, blocked, &log)
+				}
+			}
+		})
+	}
 }
 
 // withSerial is a stock Antminer that shows a serial number without a login.
