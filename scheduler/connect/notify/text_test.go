@@ -2,6 +2,8 @@ package notify
 
 import (
 	"encoding/json"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -32,6 +34,55 @@ func TestACutLeavesNoPartOfALink(t *testing.T) {
 			t.Errorf("got %q, want at most %d characters with whole links", got, limit)
 		}
 	}
+}
+
+func TestAPlainTextIsCutOnlyAboveItsLimit(t *testing.T) {
+	text := func(detail string) string {
+		return string(plainText("c", "https://h", Message{Notices: []Notice{{Title: "hot", Text: detail}}}))
+	}
+	const head, tail = "Sluice c: hot\n- hot\n  ", "\nhttps://h/incidents"
+	fits := "€" + strings.Repeat("x", maxPlainBytes-len(head+"€"+tail))
+	expect.Equal(t, "a text of the full size", text(fits), head+fits+tail)
+	if got := text(fits + "x"); len(got) > maxPlainBytes || !strings.HasSuffix(got, "x\n..."+tail) {
+		t.Errorf("with one byte more: got %d bytes %q, want at most %d with a cut before the link", len(got), got, maxPlainBytes)
+	}
+}
+
+func TestACutHalvesNoCharacter(t *testing.T) {
+	m := Message{Notices: []Notice{{Title: strings.Repeat("🔥", 20)}}}
+	for _, limit := range []int{19, 20} { // The subject's beginning and the mark of the cut take 15 units, and each flame two.
+		expect.Equal(t, fmt.Sprint("at most ", limit, " units"), chatText("c", "", m, limit), "Sluice c: 🔥🔥\n...\n")
+	}
+}
+
+func TestANoticeSaysItsStateAndOnlyWhatStillMatters(t *testing.T) {
+	const why, next = "  91 °C\n", "  next: clean it\n"
+	for _, c := range []struct {
+		notice Notice
+		want   string
+	}{
+		{Notice{}, "- hot\n" + why + next},
+		{Notice{Again: true}, "- still: hot\n" + why + next},
+		{Notice{By: "ann\nlee"}, "- acknowledged by ann lee: hot\n" + why + next},
+		{Notice{Over: true, About: Critical}, "- resolved: hot\n"},
+		{Notice{Over: true, About: Orders}, "- ended: hot\n"},
+		{Notice{Over: true, About: Warning, Late: true}, "- resolved before it could be sent: hot\n" + why},
+		{Notice{Over: true, SinceMs: 1}, "- hot\n" + why},
+	} {
+		c.notice.Title = "hot"
+		c.notice.Text = "91 °C"
+		c.notice.Next = "clean it"
+		expect.Equal(t, fmt.Sprintf("%+v", c.notice), body("", Message{Notices: []Notice{c.notice}}), c.want)
+	}
+}
+
+func TestALongMessageCountsTheNoticesThatItLeavesOut(t *testing.T) {
+	text := func(notices int) string {
+		return body("", Message{Notices: slices.Repeat([]Notice{{Title: "hot"}}, notices)})
+	}
+	all := strings.Repeat("- hot\n", maxNotices)
+	expect.Equal(t, "as many as fit", text(maxNotices), all)
+	expect.Equal(t, "two more", text(maxNotices+2), all+"... and 2 more\n")
 }
 
 func TestAWebhookKeepsItsTitlesAndGainsHeadlinesAndLinks(t *testing.T) {
