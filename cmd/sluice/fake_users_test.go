@@ -35,6 +35,8 @@ func (f *fakeServer) IssueToken(_ context.Context, req *sluicev1.IssueTokenReque
 	switch {
 	case req.SamePerson == nil && req.GetAsk():
 		return &sluicev1.IssueTokenResponse{Namesakes: []*sluicev1.User{fakeAlex}}, nil
+	case req.GetSamePerson() && req.GetUserId() != "":
+		return &sluicev1.IssueTokenResponse{Token: "token-of-" + req.GetUserId()}, nil
 	case req.GetSamePerson():
 		return &sluicev1.IssueTokenResponse{Token: "token-of-alex"}, nil
 	}
