@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -55,6 +56,8 @@ func TestReplaceBoard(t *testing.T) {
 	before := f.View().Index
 	m := replaceBoardAs(t, op, true)
 	expect.Equal(t, "edited and forgotten", [][]string{m.GetEdited(), m.GetForgotten()}, [][]string{{"Tenant/acme"}, {"rig/1"}})
+	expect.Equal(t, "device, MACs and owner", []string{m.GetDevice(), m.GetFormerMac(), m.GetMac(), m.GetOwner()},
+		[]string{"rig/0", oldBoardMAC, newBoardMAC, "acme"})
 	if notes := strings.Join(m.GetNotes(), "\n"); !strings.Contains(notes, "places file of node rig has no row") {
 		t.Errorf("got the notes %q, want one about the places file", notes)
 	}
@@ -89,6 +92,28 @@ func TestABrokenMachineThatAnswersKeepsItsBoard(t *testing.T) {
 	f.samples[broken.ID] = workload.UnknownSample(broken.ID, part.Wall())
 	replaceBoardAs(t, op, false)
 	wantBoard(t, "without a reading", f.View(), newBoardMAC)
+}
+
+func TestASitesOperatorReplacesOnlyBoardsOfThatSite(t *testing.T) {
+	const spareMAC = "02:00:00:00:00:0c"
+	f, op := withNewBoard(t, "\n---\n{kind: Site, name: hall-2, zone: UTC, power: {cap: 3kW}, tariff: flat}")
+	spare := workload.Device{ID: "far/0", UUID: workload.UUIDOfMAC(spareMAC), Kind: workload.ASIC, Model: "s19",
+		Driver: workload.DriverNetMiner, Health: workload.Healthy, Seat: workload.Seat{MAC: spareMAC}}
+	f.must(state.Command{Node: &state.NodeRegistered{Node: "far", Site: "hall-2", Boot: "b", Devices: []workload.Device{spare}}})
+	before := f.View().Index
+	for _, tc := range []struct {
+		site        workload.SiteName
+		board, want string
+	}{
+		{"hall-2", "far/0", "ned may not service devices of site hall-1"},
+		{"hall-1", "far/0", "ned may not service devices of site hall-2"},
+		{"hall-1", spareMAC, "ned may not service devices of site hall-2"},
+	} {
+		ned := identity.WithCaller(t.Context(), identity.Caller{Name: "ned", Sites: []workload.SiteName{tc.site}})
+		_, err := op.ReplaceBoard(ned, &sluicev1.ReplaceBoardRequest{Device: "rig/0", Board: tc.board})
+		expect.Equal(t, fmt.Sprint("the operator of ", tc.site, " with the board ", tc.board), fmt.Sprint(err), tc.want)
+	}
+	expect.Equal(t, "the log", f.View().Index, before)
 }
 
 func TestReplaceBoardRefuses(t *testing.T) {
