@@ -1,13 +1,23 @@
 package api
 
 import (
+	"bytes"
+	"context"
 	"fmt"
+	"io"
 	"io/fs"
+	"path"
 	"strings"
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/sessions"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/filetree"
 )
 
 // renamedOnN2 takes old and new names in pairs. A slash at the end marks a directory, and each file has 10 bytes.
@@ -66,4 +76,102 @@ func TestADeletionSparesWhatWasRenamedElsewhere(t *testing.T) {
 		}
 		expect.Equal(t, "the old paths of "+deleted, got, want)
 	}
+}
+
+// shardedNodes answer for a job whose node n01 has renamed tmp to save, while n02 still has its shard in tmp.
+type shardedNodes struct {
+	*fake
+	deleted []string
+}
+
+func (n *shardedNodes) Visit(context.Context, workload.NodeID) (sessions.ExecStream, func(), error) {
+	return &shardedVisit{nodes: n}, func() {}, nil
+}
+
+func shardsOn(node string) filetree.List {
+	entry := func(name string, mode fs.FileMode, size int64) filetree.Entry {
+		return filetree.Entry{Name: name, Attributes: filetree.Attributes{Mode: mode, Size: size, Version: filetree.Version{Epoch: 2}}}
+	}
+	if node == "n02" {
+		return filetree.List{entry(".", fs.ModeDir, 0), entry("tmp", fs.ModeDir, 0), entry("tmp/shard-1", 0, 10)}
+	}
+	renamed := entry("tmp", fs.ModeDir, 0)
+	renamed.Deleted = true
+	renamed.Link = "save"
+	return filetree.List{entry(".", fs.ModeDir, 0), entry("save", fs.ModeDir, 0), entry("save/shard-0", 0, 10), renamed}
+}
+
+type shardedVisit struct {
+	nodes   *shardedNodes
+	replies []*sluicev1.VisitReply
+}
+
+func (v *shardedVisit) Send(m *sluicev1.Visit) (err error) {
+	files, end := m.GetFiles(), &sluicev1.VisitEnd{Files: &sluicev1.FileList{}}
+	list, dir := shardsOn(files.GetNode()), strings.TrimPrefix(files.GetPath(), "./")
+	switch found := list.ByName()[dir]; {
+	case files.GetList():
+		v.replies = append(v.replies, &sluicev1.VisitReply{})
+		end.Sha256, err = filetree.Send(list.Write, func(piece []byte) error {
+			v.replies = append(v.replies, &sluicev1.VisitReply{Body: &sluicev1.VisitReply_Output{Output: bytes.Clone(piece)}})
+			return nil
+		})
+	case found == nil || found.Deleted:
+		end.NotFound = true
+		end.Error = dir + ": no such file or directory"
+	case files.GetAction() == wire.DeleteFiles:
+		v.nodes.deleted = append(v.nodes.deleted, files.GetNode()+":"+dir)
+		end.Files.Entries = []*sluicev1.FileEntry{{Node: files.GetNode(), Path: dir, Bytes: 10}}
+	default:
+		for _, e := range list {
+			if path.Dir(e.Name) == dir {
+				end.Files.Entries = append(end.Files.Entries, &sluicev1.FileEntry{Node: files.GetNode(), Path: e.Name, Bytes: e.Size})
+			}
+		}
+	}
+	v.replies = append(v.replies, &sluicev1.VisitReply{Body: &sluicev1.VisitReply_End{End: end}})
+	return err
+}
+
+func (v *shardedVisit) Recv() (*sluicev1.VisitReply, error) {
+	if len(v.replies) == 0 {
+		return nil, io.EOF
+	}
+	next := v.replies[0]
+	v.replies = v.replies[1:]
+	return next, nil
+}
+
+func TestListingAndDeletionFollowAnotherNodesRename(t *testing.T) {
+	f, _ := working(t)
+	f.must(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
+	ranks := []workload.NodeID{"n01", "n02"}
+	for _, id := range ranks {
+		n := f.state.Nodes.At(id)
+		n.Agent = state.SchemaVersion
+		f.state.Nodes.Put(id, n)
+	}
+	attempt := state.Attempt{Number: 1, Phase: workload.Exited, Devices: []workload.DeviceID{"n01/0", "n02/0"}}
+	f.state.Jobs.Put(1, state.Job{ID: 1, Phase: workload.Succeeded, Spec: workload.Spec{Tenant: "research"},
+		Folder: true, FolderNodes: ranks, Attempts: []state.Attempt{attempt}})
+	f.work()
+	nodes, core := &shardedNodes{fake: f}, f.core()
+	core.Sessions = nodes
+	op, ann := NewOperator(core, quiet()), as(t, "ann", identity.Admin)
+	rows := func(m *sluicev1.FileList, err error) (list []string) {
+		t.Helper()
+		expect.NoError(t, err)
+		for _, e := range m.GetEntries() {
+			list = append(list, fmt.Sprint(e.GetNode(), ":", e.GetPath(), " ", e.GetBytes()))
+		}
+		return list
+	}
+
+	expect.Equal(t, "the listing", rows(op.ListJobFiles(ann, &sluicev1.ListJobFilesRequest{Id: "1", Path: "save"})),
+		[]string{"n01:save/shard-0 10", "n02:save/shard-1 10"})
+	expect.Equal(t, "one node's disk", rows(op.ListJobFiles(ann, &sluicev1.ListJobFilesRequest{Id: "1", Path: "tmp", Node: "n02"})),
+		[]string{"n02:tmp/shard-1 10"})
+	expect.Equal(t, "the deletion", rows(op.DeleteJobFiles(ann, &sluicev1.DeleteJobFilesRequest{Id: "1", Path: "save"})),
+		[]string{"n01:save 10", "n02:save 10"})
+	expect.Equal(t, "what the nodes have deleted", nodes.deleted, []string{"n02:tmp", "n01:save"})
 }
