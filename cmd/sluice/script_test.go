@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/test/tools/mutate/mutant"
 )
 
 func TestMain(m *testing.M) {
@@ -57,6 +58,9 @@ func TestScript(t *testing.T) {
 			}
 			env.Setenv("SLUICE_CACERT", env.Getenv("SLUICE_ADDR_CA"))
 			env.Setenv("SLUICE_TOKEN", adminToken)
+			for _, name := range []string{mutant.ActiveVariable, mutant.TraceVariable} { // `make mutate` must reach the commands.
+				env.Setenv(name, os.Getenv(name))
+			}
 			env.Setenv("READER_TOKEN", readerToken)
 			env.Setenv("XDG_CONFIG_HOME", filepath.Join(env.WorkDir, "xdg"))
 			env.Setenv("TZ", "UTC")
