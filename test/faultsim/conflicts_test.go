@@ -24,6 +24,13 @@ var conflicts = map[string]func(s scenario, north *site){
 			s.t.Errorf("got %d GPUs in jobs, want 2", got)
 		}
 	},
+	"a ceiling on a coin that only a job's GPU can offset": func(s scenario, north *site) {
+		s.addNode("n1", north, "", g1)
+		s.addEndless("default", 1, payingBid)
+		s.playFor(time.Minute)
+		s.addNode("n2", north, "", g2)
+		s.writeTarget(&target{targetSort: targetSorts[1], use: "coin/KAS", ceiling: true, bound: 60}, "")
+	},
 	"a ceiling that a resting ASIC can offset": func(s scenario, north *site) {
 		s.coins["BTC"].price = constant(0.012)
 		s.publish("btc", s.coins["BTC"].unit, time.Hour, s.coins["BTC"].price)

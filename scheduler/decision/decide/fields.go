@@ -89,6 +89,7 @@ var Fields = []Field{
 	{Path: "rows[].measure", Range: "owned, active, power, revenue, devices", Default: "empty", Meaning: "ai_share, share: of trainable devices (share: of all where its classes list no trainable one), of working ones, of working watts; share alone: of gross revenue; amount: devices, power or revenue"},
 	{Path: "rows[].part", Range: "jobs, mining, coin, tenant", Default: "empty", Meaning: "share, amount: what is counted"},
 	{Path: "rows[].others", Range: "true, false", Default: "false", Meaning: "amount: all work but the part is counted"},
+	{Path: "rows[].no_jobs", Range: "true, false", Default: "false", Meaning: "amount with others: only mining is counted"},
 	{Path: "rows[].share_ppm", Unit: "ppm", Max: PPM, Default: "0", Meaning: "ai_share, coin_share, share: the share"},
 	{Path: "rows[].limit", Unit: "by kind", Max: MaxScalar, Default: "0", Meaning: "tenant_devices: devices; power: watts; cash: micro-units per hour; preemptions: jobs; amount: by its measure"},
 	{Path: "rows[].tenant", Unit: someone + "a tenant", Range: "0 to tenants - 1", Default: "0", Meaning: "tenant_devices, share of a tenant: whose"},

@@ -183,6 +183,7 @@ type Row struct {
 	Measure  Measure `json:"measure,omitempty"` // RowAIShare, RowShare, RowAmount
 	Part     Part    `json:"part,omitempty"`    // RowShare, RowAmount
 	Others   bool    `json:"others,omitempty"`  // RowAmount: all work but Part counts
+	NoJobs   bool    `json:"no_jobs,omitempty"` // RowAmount with Others: only miners count
 	SharePPM int64   `json:"share_ppm"`         // RowAIShare, RowCoin, RowShare
 	Limit    int64   `json:"limit"`             // RowTenant devices, RowPower watts, RowCash micro per hour, RowPreempt jobs, RowAmount by Measure
 	Tenant   int     `json:"tenant"`            // RowTenant, PartTenant
@@ -213,7 +214,7 @@ func (r *Row) CountsCoin(coin int) bool {
 
 // CountsTenant reports whether a RowAmount counts the jobs of a tenant.
 func (r *Row) CountsTenant(tenant int) bool {
-	return r.Others != (r.Part == PartJobs || r.Part == PartTenant && r.Tenant == tenant)
+	return !r.NoJobs && r.Others != (r.Part == PartJobs || r.Part == PartTenant && r.Tenant == tenant)
 }
 
 // Pick returns the figure that the measure counts.

@@ -144,6 +144,8 @@ func (rb *rowBuilder) addBound(n rowName, bound config.Bound) {
 		row = rb.replacing(g)
 		if n.kind == config.KindCoin {
 			row.Classes = rb.withPayingCoins(row)
+		} else {
+			row.NoJobs = g.of.OfMining() // No job lowers a coin's share of mining.
 		}
 		n.irreplaceable = len(row.Classes) == 0
 	case ofGPUs && row.Part == decide.PartJobs && !g.filled: // The solver is fastest with this kind.

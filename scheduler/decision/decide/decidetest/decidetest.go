@@ -227,6 +227,7 @@ func amountLike(r decide.Row) decide.Row {
 		r.Measure = decide.MeasureDevices
 	}
 	r.Kind, r.Others = decide.RowAmount, r.SharePPM%2 == 0
+	r.NoJobs = r.Others && r.Part == decide.PartCoin && r.SharePPM%4 == 0
 	r.Limit, r.SharePPM = r.SharePPM%r.Measure.Pick(7, 1999, 399_999), 0
 	return r
 }

@@ -122,7 +122,7 @@ func (a *audit) segmentAdds(r int, o segment) *big.Int {
 		x := mul(-1000, above, a.price(o.Class))
 		return x.Add(x, mul(o.Revenue(), decide.PPM))
 	}
-	if row.Part == decide.PartCoin && row.Kind != decide.RowAmount {
+	if row.NoJobs || row.Part == decide.PartCoin && row.Kind != decide.RowAmount {
 		return new(big.Int) // A coin's share refers to mining alone.
 	}
 	counts := row.Kind == decide.RowAIShare || row.Part == decide.PartJobs || (row.Part == decide.PartTenant && row.Tenant == job.Tenant)
