@@ -155,8 +155,10 @@ type terms struct {
 	// ahead holds the queued jobs that count for more than any other unpriced job; see own_work_order.go.
 	ahead map[workload.JobID]bool
 	// targetsFirst lifts the running jobs that a guarantee covers instead of protecting them. offsets lets work on any
-	// device make up for a ceiling on a share. noExchanges leaves all victims to the solver. See target_passes.go.
+	// device make up for a ceiling on a share. noExchanges leaves all victims to the solver, except those of
+	// soleExchange's job. See target_passes.go.
 	targetsFirst, offsets, noExchanges bool
+	soleExchange                       workload.JobID
 	// ageless gives no job its turn, and work below minRank counts for almost nothing.
 	// replicas holds the needed replicas that run on those terms, and therefore on any. See replica_rank.go.
 	minRank  int64

@@ -62,6 +62,10 @@ func (r *Round) missesRow() bool {
 	return slices.ContainsFunc(r.Result.Targets, func(t decide.TargetReport) bool { return t.Short > 0 })
 }
 
+func (r *Round) missesRowAt(row int) bool {
+	return slices.ContainsFunc(r.Result.Targets, func(t decide.TargetReport) bool { return t.Row == row && t.Short > 0 })
+}
+
 // compareShort is negative if the round misses its rows by less than another, the first tier first.
 func (r *Round) compareShort(o *Round) int {
 	more := map[int]int64{}
@@ -84,6 +88,11 @@ func (r *Round) compareShort(o *Round) int {
 func (r *Round) shortBeside(t decide.TargetReport, o *Round) int64 {
 	row := r.Board.rows[t.Row]
 	twin := o.Board.twinOf(row)
+	if twin >= 0 && row.boundsWatts() && o.missesRowAt(twin) { // Each board converts the bound by the draw of its own jobs.
+		own, others := r.Board.Problem.Rows[t.Row].Limit, o.Board.Problem.Rows[twin].Limit
+		stricter := max(bySense(row.sense, own-others, others-own), 0)
+		return max(t.Short-workload.MulDiv(stricter, decide.PPM, 1, workload.Down), 0)
+	}
 	if row.seeks == 0 || twin < 0 {
 		return t.Short
 	}

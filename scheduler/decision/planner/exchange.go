@@ -59,8 +59,11 @@ func (xb *exchangeBuilder) build() exchanges {
 		if k.key.bound == "" && k.key.request.IsZero() || k.asked == 0 {
 			continue
 		}
-		if len(out) == maxExchanges || xb.terms.noExchanges {
+		if len(out) == maxExchanges {
 			break
+		}
+		if xb.terms.noExchanges && k.members[0].id != xb.terms.soleExchange {
+			continue
 		}
 		if x, ok := xb.exchangeFor(k, out); ok {
 			for _, id := range x.victims {

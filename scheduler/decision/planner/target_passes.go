@@ -28,7 +28,7 @@ func (r *Round) putTargetsFirst(solver solver) *Round {
 }
 
 // weighExchanges withholds the exchanges if a missed target or floor comes closer without them. The solver weighs all
-// other starts against the rows, but takes an exchange as given.
+// other starts against the rows, but takes an exchange as given. Of several, the first that does no harm alone stays.
 func (r *Round) weighExchanges(solver solver) *Round {
 	b := r.Board
 	if len(b.exchanges) == 0 {
@@ -38,17 +38,44 @@ func (r *Round) weighExchanges(solver solver) *Round {
 	if row == decide.None {
 		return r
 	}
+	none := solver.again(r, b.withOneExchange(0, row))
+	if !r.harms(row, none) {
+		return r
+	}
+	if len(b.exchanges) == 1 {
+		return none
+	}
+	for _, x := range b.exchanges {
+		one := solver.again(r, b.withOneExchange(x.job, row))
+		if len(one.Board.exchanges) > 0 && !one.harms(one.Board.twinOf(b.rows[row]), none) {
+			return one
+		}
+	}
+	return none
+}
+
+// withOneExchange returns terms that withhold the jobs of all other exchanges for a row. Job 0 leaves none.
+func (b *Board) withOneExchange(job workload.JobID, row int) terms {
 	reasons := map[workload.JobID]workload.Reason{}
 	for _, x := range b.exchanges {
-		reasons[x.job] = b.whyRow(row)
+		if x.job != job {
+			reasons[x.job] = b.whyRow(row)
+		}
 	}
 	t := b.terms.withholding(reasons)
-	t.noExchanges = true
-	result := solver.again(r, t)
-	twin := result.Board.twinOf(b.rows[row])
-	// A share's row asks for nothing once the victims, which were its only work, are gone.
-	seeksMore := b.rows[row].seeks > 0 && twin != decide.None && result.workFor(twin) > r.workFor(row)
-	return r.choose(result, forGuarantees, seeksMore)
+	t.noExchanges, t.soleExchange = true, job
+	return t
+}
+
+// harms reports whether the round without exchanges serves the rows better than this one.
+func (r *Round) harms(row int, none *Round) bool {
+	seeksMore := false
+	if row != decide.None && r.Board.rows[row].seeks > 0 {
+		// A share's row asks for nothing once the victims, which were its only work, are gone.
+		twin := none.Board.twinOf(r.Board.rows[row])
+		seeksMore = twin != decide.None && none.workFor(twin) > r.workFor(row)
+	}
+	return r.choose(none, forGuarantees, seeksMore) == none
 }
 
 // firstMissedRow returns the strongest row whose amount or share the plan misses, or decide.None.

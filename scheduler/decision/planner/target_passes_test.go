@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -45,4 +46,37 @@ func TestATargetStopsBorrowedJobsBeforeGuaranteedOnes(t *testing.T) {
 	w.run()
 	w.settled()
 	w.wantJob(covered, workload.Queued, workload.CodeTarget)
+}
+
+func TestAnExchangeThatHarmsATargetHoldsBackNoOther(t *testing.T) {
+	w := newWorld(t, tenant("lab", 0, 9))
+	w.machine("n1", "north", 2)
+	counted := w.startNow(1, "0.1", memory(90), of("lab"))
+	w.machine("n2", "north", 2)
+	other := w.startNow(1, "0.2", memory(90))
+	w.set(targetHaving("measure: devices, use: tenant/lab, min: 3 GPUs"))
+	w.pass(time.Hour)
+	harmful, harmless := w.submit("harmful", 1, "9", memory(60), ckpt("/data/a")), w.submit("harmless", 1, "5", memory(70), ckpt("/data/b"))
+	w.patchJob(harmful, func(j *state.Job) { j.CheckpointNodes = []workload.NodeID{"n1"} })
+	w.patchJob(harmless, func(j *state.Job) { j.CheckpointNodes = []workload.NodeID{"n2"} })
+	w.run()
+	w.wantPhase(workload.Active, counted, harmless)
+	w.wantPhase(workload.Queued, harmful, other)
+}
+
+func TestAnExchangeOfLikeJobsDoesNotHarmAFloorOfPower(t *testing.T) {
+	for _, watts := range []workload.BoardWatts{250, 290, 305} {
+		w := newWorld(t)
+		w.machine("n1", "north", 1)
+		d := w.s.Devices.At("n1/0")
+		d.Sim, d.Driver = false, "nvml"
+		w.do(state.Command{Devices: &state.DevicesChanged{Node: d.Node, Devices: []workload.Device{d.Device}}})
+		w.startNow(1, "0.1", memory(90))
+		w.set(targetHaving("measure: power, use: training, min: 5kW"))
+		w.runMeasured(watts)
+		higher := w.submit("higher", 1, "9", memory(60), ckpt("/data/a"))
+		w.patchJob(higher, func(j *state.Job) { j.CheckpointNodes = []workload.NodeID{"n1"} })
+		w.run()
+		expect.Equal(t, fmt.Sprint("the higher bid beside ", watts, " W"), w.s.Jobs.At(higher).Phase, workload.Active)
+	}
 }
