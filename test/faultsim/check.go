@@ -17,7 +17,7 @@ type memory struct {
 	lastChange time.Duration // when work last moved
 	changes    int           // how often it has
 	frozenAt   time.Duration
-	madeRoom   bool                       // madeRoom says that some update has stopped a replica for its successor.
+	lackedRoom bool                       // lackedRoom says that some update has found no free GPUs for a successor.
 	steps      map[workload.JobID]int64   // how far any of its attempts has saved
 	marks      map[share]int64            // what a shim has acknowledged last
 	seq        map[workload.NodeID]uint64 // the newest report of each node that was taken

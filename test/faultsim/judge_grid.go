@@ -13,7 +13,10 @@ import (
 const rampWindow = 55 * time.Second
 
 // commitment is the draw that a site's processes reach once they are warm.
-type commitment struct{ jobs, mining float64 }
+type commitment struct {
+	jobs, mining float64
+	stopping     float64 // It is the part of mining that has its order to stop.
+}
 
 // checkRamps judges how fast mining raises each site's draw. A device above the whole ramp may start alone.
 func (w *world) checkRamps() {
@@ -27,7 +30,7 @@ func (w *world) checkRamps() {
 		if s.committed == nil {
 			s.committed = make([]commitment, looks)
 		}
-		rise := now.mining - max(s.committed[0].mining, s.committed[1].mining)
+		rise := now.mining - now.stopping - max(s.committed[0].mining, s.committed[1].mining)
 		mostJobs := slices.MaxFunc(s.committed, func(a, b commitment) int { return cmp.Compare(a.jobs, b.jobs) }).jobs
 		rise -= max(mostJobs-now.jobs, 0) // A miner takes over an ended job's power at once.
 		s.committed = append(s.committed[1:], now)
@@ -46,6 +49,7 @@ func (w *world) commitmentOf(s *site) (now commitment, allowed float64) {
 			watts := meterWatts(m, m.use()).value - meterWatts(m, use{}).value
 			now.jobs += valueIf(m.trains(), watts, 0)
 			now.mining += valueIf(m.trains(), 0, watts)
+			now.stopping += valueIf(m.order() != nil && m.proc.stopping, watts, 0)
 			allowed = max(allowed, mostWatts(m, use{}).value)
 		}
 	}

@@ -178,7 +178,7 @@ func (w *world) hasCause(i incident.Incident) bool {
 	case incident.ServiceDown:
 		return slices.ContainsFunc(w.services, func(s *service) bool { return len(w.serving(s)) < s.min }) || w.recent(nodeFault, judgeEvery)
 	case incident.UpdateFailed: // A canary may also hang, fail to start, or lose its GPUs to a cap or a job.
-		return w.recent(updateFault, w.now) || w.recent(processFault, w.now) || w.seen.madeRoom
+		return w.recent(updateFault, w.now) || w.recent(processFault, w.now) || w.seen.lackedRoom
 	case incident.BanUnenforced:
 		return slices.Contains(w.unenforcedBans(), i.Document.Name)
 	case incident.GPUsHeld:

@@ -117,7 +117,7 @@ func (w *world) mayRest(m *machine, why workload.Code) bool {
 		return w.recent(poolFault, retryTime)
 	case workload.CodeMinerMissing, workload.CodeCrashLoop, workload.CodeStartFailed:
 		return w.recent(processFault, retryTime)
-	case workload.CodeNoPrice, workload.CodeUnprofit:
+	case workload.CodeNoPrice, workload.CodeUnprofit, workload.CodeStable: // The last price holds.
 		return len(w.lostFeeds) > 0
 	}
 	return false
@@ -305,8 +305,12 @@ func (w *world) mayWait(j *state.Job, room []*node) bool {
 		return slices.ContainsFunc(room, func(n *node) bool { return w.under(floorLimit, n) })
 	case workload.CodePeak:
 		return room[0].site.peakPrice > 0
-	case workload.CodeNoFit: // Its files lie on a node with a newer agent.
-		return len(j.Attempts) > 0 && !slices.ContainsFunc(room, func(n *node) bool { return !n.oldAgent })
+	case workload.CodeNoFit:
+		if faulty := j.Reason.Text(workload.FigFaulty); faulty != "" && w.recent(processFault, retryTime) {
+			room = slices.DeleteFunc(slices.Clone(room), func(n *node) bool { return strings.Contains(faulty, string(n.id)) })
+		}
+		onlyOldAgents := !slices.ContainsFunc(room, func(n *node) bool { return !n.oldAgent })
+		return len(room) == 0 || len(j.Attempts) > 0 && onlyOldAgents // Its files may lie on a node with a newer agent.
 	case workload.CodeDataLocal:
 		if named := j.Reason.Text(workload.FigFilesOn); named != "" {
 			away := func(n *node) bool { return strings.Contains(named, string(n.id)) && !n.inTouch() }
