@@ -163,6 +163,14 @@ func (s scenario) addEndless(tenant workload.TenantName, gpus int, bid workload.
 
 // playJudged plays a set-up under all judges until its plan stands.
 func playJudged(t *testing.T, strict bool, setUp func(scenario, *site)) scenario {
+	s := playUntilItStands(t, strict, setUp)
+	s.checkPlan()
+	s.check()
+	return s
+}
+
+// playUntilItStands is playJudged without the judge of the plan.
+func playUntilItStands(t *testing.T, strict bool, setUp func(scenario, *site)) scenario {
 	s := newScenario(t, 1)
 	s.o.Strict, s.began = strict, midnightUTC.Add(-15*time.Minute)
 	s.write("{kind: Cluster, name: default, currency: USD, minDwell: 5s, maxGrace: 10s}")
@@ -172,8 +180,6 @@ func playJudged(t *testing.T, strict bool, setUp func(scenario, *site)) scenario
 	s.judgeThroughout()
 	setUp(s, north)
 	s.playFor(progressTimeout + time.Minute)
-	s.checkPlan()
-	s.check()
 	return s
 }
 
