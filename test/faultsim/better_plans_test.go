@@ -39,6 +39,15 @@ var betterPlans = map[string]func(s scenario, north *site){
 			s.submit(spec)
 		}
 	},
+	"no ASIC starts at a high loss to let own work under a ceiling": func(s scenario, north *site) {
+		north.price = constant(0.3)
+		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
+		s.writeTarget(&target{targetSort: targetSorts[2], use: "training", ceiling: true, bound: 60}, "")
+		s.addNode("n1", north, "", g1.times(3)...)
+		s.addNode("n2", north, "", a1)
+		s.addEndless("default", 1, payingBid)
+		s.addEndless("default", 1, 0)
+	},
 	"a guaranteed job keeps out one that would serve a target": func(s scenario, north *site) {
 		s.addNode("n1", north, "", g1.times(2)...)
 		s.addNode("n2", north, "", a1)

@@ -144,7 +144,6 @@ func (w *world) exceedsBudget(waiting *state.Job) bool {
 	if b == nil || waiting.Spec.Tenant != b.tenant {
 		return false
 	}
-	w.cover["job held by a budget"] = 1
 	sum := b.maxPaid[w.month()] + maxCost(w.withCountedBid(waiting.Spec), waiting.Spec.Gang.GPUs)
 	for _, id := range w.state.JobIDs() {
 		if j := w.state.Jobs.Ref(id); j.Phase == workload.Active && j.Spec.Tenant == b.tenant {

@@ -298,6 +298,7 @@ func (w *world) mayWait(j *state.Job, room []*node) bool {
 		powered := slices.DeleteFunc(slices.Clone(open), capped) // A cap may close the other places.
 		return (len(powered) == 0 && slices.ContainsFunc(w.nodes, tooSlow)) || (mayBeBound && len(open) < len(room))
 	case workload.CodeBudget:
+		w.cover["job held by a budget"] = 1
 		return w.exceedsBudget(j)
 	case workload.CodeTarget:
 		return w.target != nil && w.target.favoursOthers()
