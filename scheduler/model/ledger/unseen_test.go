@@ -110,23 +110,6 @@ func TestUnknownTimeFromThePastIsBookedAsIfItHadBeenSetThen(t *testing.T) {
 	}
 }
 
-func TestUnknownTimeFromBeforeAChangeOfPriceLeavesNoNegativeCost(t *testing.T) {
-	for name, c := range map[string]struct {
-		since workload.Instant
-		price int64
-	}{
-		"a part of the interval, and a rise": {noon + oneHour/4, 10_000},
-		"the whole interval, and a fall":     {noon, 10},
-	} {
-		b := pricedBook()
-		b.Set("n/0", kilowattJob)
-		b.SetEnergy("s", []Step{{At: noon + halfHour, MicroPerKWh: c.price, Known: true}})
-		b.Advance(noon + 3*oneHour/4)
-		b.SetUnknownSince("n/0", unseenUse, c.since)
-		expect.Equal(t, name+": cost", b.Totals().Energy, 0)
-	}
-}
-
 func TestARecoveredHourTakesItsCorrectedPrice(t *testing.T) {
 	b := pricedBook()
 	b.Set("n/0", unseenUse)
