@@ -48,16 +48,6 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.addEndless("default", 1, payingBid)
 		s.addEndless("default", 1, 0)
 	},
-	"a guaranteed job keeps out one that would serve a target": func(s scenario, north *site) {
-		s.addNode("n1", north, "", g1.times(2)...)
-		s.addNode("n2", north, "", a1)
-		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU, borrow: 1 GPU}")
-		s.guarantees["lab"], s.quotas["lab"] = 1, 2
-		s.writeTarget(&target{targetSort: targetSorts[3], use: "training", bound: 40}, "")
-		s.addEndless("lab", 1, 2_000)
-		s.addEndless("lab", 1, 2_000)
-		s.addEndless("lab", 2, payingBid)
-	},
 }
 
 // addElastic submits an endless job for one or two GPUs.

@@ -41,6 +41,16 @@ var conflicts = map[string]func(s scenario, north *site){
 		s.addEndless("default", 1, 3*payingBid)
 		s.addEndless("default", 1, payingBid)
 	},
+	"a guaranteed job in the way of a target of revenue": func(s scenario, north *site) {
+		s.addNode("n1", north, "", g1.times(2)...)
+		s.addNode("n2", north, "", a1)
+		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU, borrow: 1 GPU}")
+		s.guarantees["lab"], s.quotas["lab"] = 1, 2
+		s.writeTarget(&target{targetSort: targetSorts[3], use: "training", bound: 40}, "")
+		s.addEndless("lab", 1, 2_000)
+		s.addEndless("lab", 1, 2_000)
+		s.addEndless("lab", 2, payingBid)
+	},
 	"a target against a running guarantee": func(s scenario, north *site) {
 		s.addGuaranteedJob(north)
 		s.playFor(time.Minute)

@@ -78,6 +78,7 @@ var Fields = []Field{
 	{Path: "offers[].net_micro_per_hour", Unit: microHour, Max: MaxScalar, Default: Required, Meaning: "revenue of the whole offer before energy"},
 	{Path: "offers[].watts_meter", Unit: watts, Max: MaxScalar, Default: Required, Meaning: "draw of the whole offer, at least the idle draw of its devices"},
 	{Path: "offers[].unpaid", Range: "true, false", Default: "false", Meaning: "its revenue only weighs it; rows of revenue and cash count nothing for it"},
+	{Path: "offers[].paid_micro_per_hour", Unit: microHour, Max: MaxScalar, Default: "0", Meaning: "what rows of revenue and cash count in the place of its revenue, unless 0"},
 
 	{Path: "tenants", Unit: "tenants", Max: maxClasses, Default: "0", Meaning: "how many there are"},
 	{Path: "coins", Unit: "coins", Max: maxClasses, Default: "0", Meaning: "how many there are"},

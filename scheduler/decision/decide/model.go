@@ -1,5 +1,7 @@
 package decide
 
+import "cmp"
+
 // Limits that Validate enforces. They are far above any fleet and low enough
 // that no sum over a plan leaves int64 (see DESIGN.md, "Numbers").
 const (
@@ -109,6 +111,8 @@ type Offer struct {
 	WattsMeter      int64 `json:"watts_meter"`        // of the whole offer, at least Width x IdleWatts
 	// Unpaid says that NetMicroPerHour only weighs the offer. Rows of revenue and cash count nothing for it.
 	Unpaid bool `json:"unpaid,omitempty"`
+	// PaidMicroPerHour is what those rows count where NetMicroPerHour includes a priority or a lift. It is 0 otherwise.
+	PaidMicroPerHour int64 `json:"paid_micro_per_hour,omitempty"`
 }
 
 // Revenue returns what rows of revenue and cash count for the offer, in micro per hour.
@@ -116,7 +120,7 @@ func (o *Offer) Revenue() int64 {
 	if o.Unpaid {
 		return 0
 	}
-	return o.NetMicroPerHour
+	return cmp.Or(o.PaidMicroPerHour, o.NetMicroPerHour)
 }
 
 // RowKind names a coupling rule.

@@ -179,6 +179,7 @@ func (v *validator) offers() {
 		v.figure("offers", i, "width", o.Width, MaxCount)
 		v.figure("offers", i, "per_node", o.PerNode, MaxCount)
 		v.figure("offers", i, "net_micro_per_hour", o.NetMicroPerHour, MaxScalar)
+		v.figure("offers", i, "paid_micro_per_hour", o.PaidMicroPerHour, MaxScalar)
 		v.figure("offers", i, "watts_meter", o.WattsMeter, MaxScalar)
 		if o.Width == 0 {
 			v.bad(fmt.Sprintf("offers[%d].width", i), "must be at least 1 device")
@@ -358,7 +359,7 @@ func (v *validator) totals() {
 	jw, jn := make([]int64, len(p.Jobs)), make([]int64, len(p.Jobs))
 	for _, o := range p.Offers {
 		jw[o.Job] = max(jw[o.Job], o.WattsMeter)
-		jn[o.Job] = max(jn[o.Job], o.NetMicroPerHour)
+		jn[o.Job] = max(jn[o.Job], o.NetMicroPerHour, o.PaidMicroPerHour)
 	}
 	for j, job := range p.Jobs {
 		watts = sum(watts, jw[j], 1)

@@ -362,7 +362,7 @@ func (r *Round) ceilingWithoutRoom(cell int) string {
 		}
 		more := decide.Plan{Cells: slices.Clone(r.Result.Plan.Cells), Jobs: r.Result.Plan.Jobs}
 		more.Cells[cell].Enter++
-		if b.amountOf(row, more, b.rowRevenue) > max(row.Limit, b.amountOf(row, r.Result.Plan, b.rowRevenue)) {
+		if b.amountOf(row, more) > max(row.Limit, b.amountOf(row, r.Result.Plan)) {
 			return b.rows[i].name
 		}
 	}

@@ -66,7 +66,7 @@ func (b *Board) opposes(i int, before planLoad, f int) bool {
 	if row.Kind == decide.RowPower {
 		return miss(row, after.draw[row.Zones[0]]) > miss(row, before.draw[row.Zones[0]])
 	}
-	if row.Kind == decide.RowAmount && miss(row, b.amountOf(row, after.plan, b.rowRevenue)) > miss(row, b.amountOf(row, before.plan, b.rowRevenue)) {
+	if row.Kind == decide.RowAmount && miss(row, b.amountOf(row, after.plan)) > miss(row, b.amountOf(row, before.plan)) {
 		return true // The amount that was searched for a share may ask for more than the share.
 	}
 	return n.slack(b.reached(n.goal, after.plan)) < min(0, n.slack(b.reached(n.goal, before.plan)))

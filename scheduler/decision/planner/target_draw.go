@@ -128,7 +128,7 @@ func (d *bookedDraws) jobWatts(in *inventory, f int, s segment) int64 {
 // bookedAmount is amountOf as the books will count it.
 func (b *Board) bookedAmount(g *goal, row decide.Row, plan decide.Plan) (sum int64) {
 	if g.draws == nil {
-		return b.amountOf(row, plan, b.paid) - b.liftedRevenue(row, plan)
+		return b.amountOf(row, plan) - b.liftedRevenue(row, plan)
 	}
 	for k, cell := range plan.Cells {
 		if m, n := &b.Problem.Mining[k], cell.Keep+cell.Enter; n > 0 && b.countsCell(row, k) {
@@ -195,7 +195,7 @@ func (b *Board) inSolverWatts(g *goal, watts int64, work decide.Plan, round work
 	if booked == 0 {
 		return watts
 	}
-	return workload.MulDiv(watts, b.amountOf(g.part, work, b.paid), booked, round)
+	return workload.MulDiv(watts, b.amountOf(g.part, work), booked, round)
 }
 
 // withBookedLimits converts the targets' amounts of power to the solver's watts. The present work keeps the new limit
@@ -208,7 +208,7 @@ func (b *Board) withBookedLimits() *Board {
 		g, present := n.goal, b.presentWork()
 		limit := b.inSolverWatts(g, n.amount-g.aside, present, rounding(n.sense))
 		if more := n.amount - g.aside - b.bookedAmount(g, g.part, present); more > 0 {
-			limit = b.amountOf(g.part, present, b.paid) + b.inSolverWatts(g, more, b.furtherWork(), rounding(n.sense))
+			limit = b.amountOf(g.part, present) + b.inSolverWatts(g, more, b.furtherWork(), rounding(n.sense))
 		}
 		if limit = min(limit, maxMiningMicro); limit != b.Problem.Rows[i].Limit {
 			rows := slices.Clone(b.Problem.Rows)
@@ -227,7 +227,7 @@ func (b *Board) tightenedLimit(i int, plan decide.Plan) int64 {
 		return b.Problem.Rows[i].Limit
 	}
 	step := b.inSolverWatts(n.goal, workload.MulDiv(-slack, 1, decide.PPM, workload.Up), plan, workload.Up)
-	return max(b.amountOf(n.goal.part, plan, b.paid)+bySense(n.sense, step, -step), 0)
+	return max(b.amountOf(n.goal.part, plan)+bySense(n.sense, step, -step), 0)
 }
 
 // steadySlack is the part of a row's slack that a plan may spend without a later round undoing it.

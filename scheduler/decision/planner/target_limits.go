@@ -81,10 +81,10 @@ func (r *Round) limitingTenants(floor decide.Row) (out []string) {
 		if limit.Part != decide.PartTenant || limit.Sense != decide.AtMost {
 			continue
 		}
-		room := limit.Limit - b.amountOf(limit, r.Result.Plan, b.rowRevenue)
+		room := limit.Limit - b.amountOf(limit, r.Result.Plan)
 		for f, o := range p.Offers {
 			waits := r.Result.Plan.Jobs[o.Job] == decide.None && b.countsOffer(floor, f)
-			if waits && b.amountOf(limit, decide.Plan{Jobs: []int{f}}, b.rowRevenue) > room {
+			if waits && b.amountOf(limit, decide.Plan{Jobs: []int{f}}) > room {
 				out = append(out, b.rowText(i))
 				break
 			}
@@ -205,7 +205,7 @@ func (r *Round) lacking(i int) string {
 		room = room || left[ci] > 0 && c.trainable()
 	}
 	switch {
-	case mines && b.amountOf(row, r.Result.Plan, b.paid) == 0:
+	case mines && b.amountOf(row, r.Result.Plan) == 0:
 		return LimitCoins
 	case mines || !room:
 		return LimitDevices

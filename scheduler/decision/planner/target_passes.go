@@ -93,7 +93,7 @@ func (r *Round) firstMissedRow() int {
 
 // workFor returns the plan's amount of the work that a row counts.
 func (r *Round) workFor(row int) int64 {
-	return r.Board.amountOf(r.Board.Problem.Rows[row], r.Result.Plan, r.Board.paid)
+	return r.Board.amountOf(r.Board.Problem.Rows[row], r.Result.Plan)
 }
 
 // offsetCeilings tries to keep a ceiling on the jobs' share with resting devices that no job could use, such as ASICs.

@@ -80,3 +80,17 @@ func TestAnExchangeOfLikeJobsDoesNotHarmAFloorOfPower(t *testing.T) {
 		expect.Equal(t, fmt.Sprint("the higher bid beside ", watts, " W"), w.s.Jobs.At(higher).Phase, workload.Active)
 	}
 }
+
+func TestATargetOfRevenueCountsNoGuaranteeAsPay(t *testing.T) {
+	w := worldOfG1(t, 2, tenant("lab", 1, 1))
+	w.node("a", "north", "a1", 1)
+	w.set(targetHaving("measure: revenue, of: active, use: training, min: 40%"))
+	covered := w.submit("covered", 1, "0.002", of("lab"))
+	w.run()
+	w.pass(time.Hour)
+	wide := w.submit("wide", 2, "1", of("lab"))
+	w.run()
+	w.wantPhase(workload.Active, wide)
+	w.wantPhase(workload.Queued, covered)
+	w.settled()
+}

@@ -111,7 +111,7 @@ func (b *Board) gridRevenue(site workload.SiteName, plan decide.Plan) workload.R
 		present := b.presentWork()
 		for _, part := range []decide.Part{decide.PartMining, decide.PartJobs} {
 			row := decide.Row{Part: part, Measure: decide.MeasurePower, Classes: classes}
-			watts += b.amountOf(row, plan, b.paid) - b.amountOf(row, present, b.paid)
+			watts += b.amountOf(row, plan) - b.amountOf(row, present)
 		}
 	}
 	return book.GridRate(site, watts)

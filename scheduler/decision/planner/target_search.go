@@ -64,7 +64,7 @@ func (b *Board) withRows(rows []decide.Row) *Board {
 func (s *shareSearch) next(b *Board, i int, plan decide.Plan, refine bool) int64 {
 	n, row := b.rows[i], b.Problem.Rows[i]
 	part, _ := b.reached(n.goal, plan)
-	now := &sharePoint{amount: b.amountOf(row, plan, b.rowRevenue), slack: b.steadySlack(n, plan)}
+	now := &sharePoint{amount: b.amountOf(row, plan), slack: b.steadySlack(n, plan)}
 	if now.slack >= 0 {
 		better := s.missed != nil && now.amount > s.missed.amount && (s.kept == nil || now.amount < s.kept.amount)
 		if !better || !refine {
@@ -91,7 +91,7 @@ func (s *shareSearch) next(b *Board, i int, plan decide.Plan, refine bool) int64
 	step := workload.MulDiv(-now.slack, 1, decide.PPM, workload.Up)
 	if row.Others { // The row counts devices, whatever the share measures.
 		row.Others = false
-		step = workload.MulDiv(step, b.amountOf(row, plan, b.rowRevenue), max(part, 1), workload.Up)
+		step = workload.MulDiv(step, b.amountOf(row, plan), max(part, 1), workload.Up)
 	}
 	return now.amount + step
 }

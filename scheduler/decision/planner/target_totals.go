@@ -176,11 +176,8 @@ func (b *Board) paid(f int) int64 { return b.offering.offers[f].paid() }
 // claimed returns an offer's revenue as the solver sees it, with its uplifts.
 func (b *Board) claimed(f int) int64 { return b.Problem.Offers[f].NetMicroPerHour }
 
-// rowRevenue returns what the solver's rows count as an offer's revenue.
-func (b *Board) rowRevenue(f int) int64 { return b.Problem.Offers[f].Revenue() }
-
 // amountOf sums the work of a plan that a row of an amount counts.
-func (b *Board) amountOf(row decide.Row, plan decide.Plan, revenue func(offer int) int64) (sum int64) {
+func (b *Board) amountOf(row decide.Row, plan decide.Plan) (sum int64) {
 	for k, cell := range plan.Cells {
 		if m, n := &b.Problem.Mining[k], cell.Keep+cell.Enter; n > 0 && b.countsCell(row, k) {
 			sum += n * row.Measure.Pick(1, m.WattsMeter, m.GrossMicroPerHour)
@@ -196,7 +193,7 @@ func (b *Board) amountOf(row decide.Row, plan decide.Plan, revenue func(offer in
 				width, watts = width+s.Width, watts+s.WattsMeter
 			}
 		}
-		sum += row.Measure.Pick(width, watts, workload.MulDiv(revenue(f), width, b.Problem.Offers[f].Width, workload.Down))
+		sum += row.Measure.Pick(width, watts, workload.MulDiv(b.Problem.Offers[f].Revenue(), width, b.Problem.Offers[f].Width, workload.Down))
 	}
 	return sum
 }

@@ -106,6 +106,7 @@ func Tiny(pick func(n int) int) decide.Problem {
 		for range pick(4) {
 			c := pick(len(p.Classes))
 			o := decide.Offer{Job: j, Class: c, Width: int64(1 + pick(5)), NetMicroPerHour: int64(pick(500_000))}
+			o.PaidMicroPerHour = o.NetMicroPerHour / 4 * (o.NetMicroPerHour % 3)
 			o.PerNode = []int64{0, 1, o.Width, max(1, o.Width/2)}[pick(4)]
 			if o.PerNode > 0 && o.Width%o.PerNode != 0 {
 				o.PerNode = 0

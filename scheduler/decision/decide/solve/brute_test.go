@@ -358,12 +358,12 @@ func lacks(p *decide.Problem, pl *decide.Plan, r decide.Row, watts []int64, unde
 			continue
 		}
 		o := p.Offers[f]
-		cash += o.NetMicroPerHour * decide.PPM
+		cash += o.Revenue() * decide.PPM
 		if r.Part == decide.PartCoin {
 			continue
 		}
 		for _, o := range prorated(p, f) {
-			count(o.Class, r.Part == decide.PartJobs || r.Part == decide.PartTenant && r.Tenant == p.Jobs[j].Tenant, 1, o.Width, o.WattsMeter, o.NetMicroPerHour)
+			count(o.Class, r.Part == decide.PartJobs || r.Part == decide.PartTenant && r.Tenant == p.Jobs[j].Tenant, 1, o.Width, o.WattsMeter, o.Revenue())
 		}
 	}
 	switch r.Kind {
@@ -398,7 +398,7 @@ func lacksAmount(p *decide.Problem, pl *decide.Plan, r decide.Row, under func(zo
 		}
 		for _, o := range prorated(p, f) {
 			if inScope(o.Class) {
-				miss -= r.Measure.Pick(o.Width, o.WattsMeter, o.NetMicroPerHour)
+				miss -= r.Measure.Pick(o.Width, o.WattsMeter, o.Revenue())
 			}
 		}
 	}
@@ -412,7 +412,8 @@ func prorated(p *decide.Problem, f int) (out []decide.Offer) {
 	for _, s := range p.SegmentsOf(f) {
 		devices -= s.Width
 		rest := o.NetMicroPerHour * devices / o.Width
-		out = append(out, decide.Offer{Class: s.Class, Width: s.Width, WattsMeter: s.WattsMeter, NetMicroPerHour: revenue - rest})
+		paid := (o.PaidMicroPerHour*s.Width + o.Width - 1) / o.Width
+		out = append(out, decide.Offer{Class: s.Class, Width: s.Width, WattsMeter: s.WattsMeter, NetMicroPerHour: revenue - rest, PaidMicroPerHour: paid})
 		revenue = rest
 	}
 	return out

@@ -158,6 +158,9 @@ func (in *instance) compileSegments() {
 			revenue := mulDivCeil(o.NetMicroPerHour, width, o.Width) - booked // Rounding the running total keeps the sum exact.
 			booked += revenue
 			figures := decide.Offer{Job: o.Job, Class: s.Class, Width: s.Width, NetMicroPerHour: revenue, WattsMeter: s.WattsMeter, Unpaid: o.Unpaid}
+			if o.PaidMicroPerHour > 0 {
+				figures.PaidMicroPerHour = mulDivCeil(o.PaidMicroPerHour, s.Width, o.Width)
+			}
 			in.segments = append(in.segments, segment{Offer: figures, on: s.On, first: i == 0})
 			seg := from + i
 			in.segmented[s.Class] = true
