@@ -34,3 +34,20 @@ func TestAJobThatPreemptsForMemoryTakesOnlyMinersPower(t *testing.T) {
 		w.settled()
 	}
 }
+
+func TestAJobWithARequestPreemptsIfItsOnlyRoomLacksPower(t *testing.T) {
+	w := newWorld(t, "{kind: Site, name: north, zone: UTC, tariff: flat, power: {halls: [{name: a}, {name: b, cap: 500W}]}}")
+	w.machine("n1", "north/a", 4)
+	w.startNow(2, "20", memory(90))
+	w.startNow(2, "0.05")
+	w.machine("n2", "north/a", 4)
+	cheap := w.startNow(4, "0.1", memory(90))
+	w.machine("n3", "north/b", 2)
+	w.pass(time.Hour)
+	higher := w.submit("higher", 2, "9", memory(40))
+	w.run()
+	w.run()
+	w.wantPhase(workload.Active, higher)
+	w.wantPhase(workload.Queued, cheap)
+	w.settled()
+}

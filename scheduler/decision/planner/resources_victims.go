@@ -34,6 +34,9 @@ type victimChoice struct {
 // needsVictims reports whether a job with a request has no room, and the solver would not make any.
 func (xb *exchangeBuilder) needsVictims(m member, request startRequest) bool {
 	rs, j := xb.filter.resources, request.job
+	if j.Reason.Code == workload.CodeCap { // Its room lacks power, and other nodes may have both.
+		return true
+	}
 	search := rs.searchFor(j, narrowest(j.Spec.Gang)).on(request.usable)
 	search.inDwell, search.beforeStarts = true, true
 	search.displaces = func(replica workload.JobID) bool { return xb.filter.mayDisplace(j, replica) }
