@@ -58,6 +58,7 @@ func (t *tracker) add(sample, booked int64) int64 {
 		return booked
 	}
 	if differs(t.window.value, booked, jump) {
+		t.rough = 2 // The window may hold samples from before the jump, so a later mean replaces it.
 		return t.reset(t.window.value)
 	}
 	t.since.add(t.window.value)

@@ -109,3 +109,14 @@ func TestARateThatRisesAfterAnOutageIsSoonRight(t *testing.T) {
 	}
 	expect.Equal(t, "the booked rate", booked, 1000)
 }
+
+func TestAMeanAcrossAJumpIsCorrectedWithinTwoMinutes(t *testing.T) {
+	var tr tracker
+	booked := tr.add(860, 860)
+	for range 3*laterWindow - 1 {
+		booked = tr.add(1000, booked)
+	}
+	if booked != 1000 {
+		t.Errorf("got %d, want 1000", booked)
+	}
+}
