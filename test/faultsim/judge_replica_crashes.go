@@ -125,7 +125,8 @@ func (w *world) checkMinimums() {
 		}
 		for _, other := range w.services {
 			stoppable := slices.DeleteFunc(w.serving(other), isOutOfReach)
-			if !other.lends && len(stoppable) > other.min {
+			makesRoom := func(p *proc) bool { return p.run.Train.Spec.Run.Memory.Amount > 0 || p.n.hasRoomFor(&svc.Spec.Job, 1) }
+			if !other.lends && len(stoppable) > other.min && slices.ContainsFunc(stoppable, makesRoom) {
 				w.doubt(ruleMinimumFirst, s.name, time.Minute, "lacks a replica while %s has %d; want %d", other.name, len(stoppable), other.min)
 			}
 		}
