@@ -59,6 +59,8 @@ type Sum struct {
 	workload.Totals[workload.Money]
 	WattHours int64
 	Unpriced  int64 // hours in which some energy had no price
+	// UnpricedWattMillis is that energy.
+	UnpricedWattMillis int64
 }
 
 // Total adds hours up.
@@ -68,6 +70,7 @@ func Total(hours []Hour) Sum {
 		t.Add(h.Totals)
 		t.WattHours += h.WattHours
 		t.Unpriced += h.Unpriced
+		t.UnpricedWattMillis += h.UnpricedWattMillis
 	}
 	return t
 }
@@ -227,6 +230,7 @@ func (p *play) tally() {
 			}
 			if l.UnpricedWattMillis > 0 {
 				h.Unpriced = 1
+				h.UnpricedWattMillis += l.UnpricedWattMillis
 			}
 		}
 		h.WattMillis, h.WattHours = drawn, drawn/workload.HourMillis

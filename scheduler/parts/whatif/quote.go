@@ -206,7 +206,9 @@ func (q jobQuery) priceJobs(ctx context.Context, terms Terms, start, end workloa
 	}
 	o := Offer{Cost: s.costOf(with, without), Terms: terms, Start: start, End: end, Usage: with.trace.Usage(q.v.NextJob, s.period()),
 		MinesLess: with.miningMillis() < without.miningMillis()}
-	if !o.Known {
+	// Another site may lack its price, as long as the jobs change nothing there.
+	sameUnpriced := replay.Total(with.hours).UnpricedWattMillis == replay.Total(without.hours).UnpricedWattMillis
+	if o.Known = o.Known || sameUnpriced && o.Usage.Millis > 0; !o.Known {
 		return Offer{}, ErrNoEnergyPrice
 	}
 	// Energy that the job uses from a quota is lacking after the simulated period, so its value is added here.
