@@ -28,6 +28,25 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.playFor(time.Minute)
 		s.addElastic("default", 5*payingBid)
 	},
+	"a ceiling keeps a model of ASIC from its first measurement": func(s scenario, north *site) {
+		north.price = constant(0.02)
+		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.02 USD/kWh}]}")
+		s.writeTarget(&target{targetSort: targetSorts[4], use: "mining", ceiling: true, bound: 20}, "")
+		s.playFor(10 * time.Second)
+		s.addNode("n1", north, "", g2.times(5)...)
+		s.playFor(time.Minute)
+		s.addNode("n2", north, "", a2)
+	},
+	"a share of revenue preempts no guaranteed job if jobs fill all GPUs": func(s scenario, north *site) {
+		s.addNode("n1", north, "", g1.times(2)...)
+		s.addNode("n2", north, "", a1)
+		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU, borrow: 1 GPU}")
+		s.guarantees["lab"], s.quotas["lab"] = 1, 2
+		s.writeTarget(&target{targetSort: targetSorts[3], use: "training", bound: 40}, "")
+		s.addEndless("lab", 1, 2_000)
+		s.addEndless("lab", 1, 2_000)
+		s.addEndless("lab", 2, payingBid)
+	},
 	"a target stops no job for the memory of a wider one": func(s scenario, north *site) {
 		s.requests = newRequestDraw(1)
 		s.addNode("n1", north, "", g1.times(5)...).capacity = usualCapacity

@@ -48,7 +48,6 @@ var conflicts = map[string]func(s scenario, north *site){
 		s.guarantees["lab"], s.quotas["lab"] = 1, 2
 		s.writeTarget(&target{targetSort: targetSorts[3], use: "training", bound: 40}, "")
 		s.addEndless("lab", 1, 2_000)
-		s.addEndless("lab", 1, 2_000)
 		s.addEndless("lab", 2, payingBid)
 	},
 	"a target against a running guarantee": func(s scenario, north *site) {
