@@ -111,7 +111,7 @@ type Offer struct {
 	WattsMeter      int64 `json:"watts_meter"`        // of the whole offer, at least Width x IdleWatts
 	// Unpaid says that NetMicroPerHour only weighs the offer. Rows of revenue and cash count nothing for it.
 	Unpaid bool `json:"unpaid,omitempty"`
-	// PaidMicroPerHour is what those rows count where NetMicroPerHour includes a priority or a lift. It is 0 otherwise.
+	// PaidMicroPerHour is what those rows count, as NetMicroPerHour may include a priority. With 0 they count that.
 	PaidMicroPerHour int64 `json:"paid_micro_per_hour,omitempty"`
 }
 

@@ -208,7 +208,8 @@ func (q jobQuery) priceJobs(ctx context.Context, terms Terms, start, end workloa
 		MinesLess: with.miningMillis() < without.miningMillis()}
 	// Another site may lack its price, as long as the jobs change nothing there.
 	sameUnpriced := replay.Total(with.hours).UnpricedWattMillis == replay.Total(without.hours).UnpricedWattMillis
-	if o.Known = o.Known || sameUnpriced && o.Usage.Millis > 0; !o.Known {
+	o.Known = o.Known || sameUnpriced && o.Usage.Millis > 0
+	if !o.Known {
 		return Offer{}, ErrNoEnergyPrice
 	}
 	// Energy that the job uses from a quota is lacking after the simulated period, so its value is added here.
