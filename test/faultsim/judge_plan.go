@@ -212,8 +212,7 @@ func (m *machine) mayStart(j *state.Job) bool {
 	if ran && (!onNode(last.Devices[0]) || !onNode(last.Devices[len(last.Devices)-1])) {
 		return false
 	}
-	tooDear := m.name == g2.name && m.n.w.exceedsBudget(j) // The job's reason may speak of a cheaper GPU.
-	return m.kind == workload.GPU && m.takesJobs() && m.n.canRun(j.Spec) && !tooDear
+	return m.kind == workload.GPU && m.takesJobs() && m.n.canRun(j.Spec)
 }
 
 // addGangs completes a gang in every way that takes the first free GPUs of its nodes.
