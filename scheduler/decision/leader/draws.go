@@ -18,8 +18,6 @@ const (
 	settleTime = 5 * time.Second
 	// idleNoise is the change, in watts, of a miner without work that is worth no entry in the log.
 	idleNoise = 2
-	// outdated is the error at which a leader measures a rate anew that it has not booked itself.
-	outdated workload.PPM = 25_000
 	// maxEntries bounds the devices of one command.
 	maxEntries = 5000
 )
@@ -82,6 +80,7 @@ func (d *Draws) usageOf(device *state.Device) *usage {
 	u := d.devices[device.ID]
 	if u == nil || u.since != device.Since {
 		u = &usage{since: device.Since}
+		u.hash.rough = 1 // An earlier leader may have booked a rate that it had yet to correct.
 		d.devices[device.ID] = u
 	}
 	return u
@@ -159,8 +158,8 @@ func (u *usage) hashing(v *state.View, d *state.Device, s workload.Sample) *stat
 	if booked == unknown && (d.Hashing == nil || d.Work.Hash == 0) && rate > 0 {
 		booked = 0 // The first sample counts at once, as the planned figure may be missing or some percent off.
 	}
-	if !u.rated && booked > 0 && rate > 0 && differs(rate, booked, outdated) {
-		booked = 0 // The rate has changed while no leader watched it, or the former leader had yet to correct it.
+	if !u.rated && booked > 0 && rate > 0 && differs(rate, booked, jump) {
+		booked = 0 // The rate has changed while no leader watched it.
 	}
 	u.rated = u.rated || rate > 0
 	next := state.Hashing{Hashrate: u.hash.add(rate, booked)}

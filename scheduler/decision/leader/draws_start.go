@@ -46,9 +46,6 @@ func (d *Draws) ObserveStarts(v *state.View, now workload.Instant, sample Sample
 		}
 		followed := d.devices[id] != nil
 		u := d.usageOf(device)
-		if !followed && device.Hashing != nil { // An earlier leader may have booked only a first mean.
-			u.hash.rough = 1
-		}
 		waitsForRate := device.Hashing != nil && *device.Hashing == state.Hashing{} // An earlier leader may have seen the start.
 		if u.warm == 0 && (justStarted(device, now) || (waitsForRate && !followed)) {
 			u.unreported = waitsForRate

@@ -151,8 +151,7 @@ func TestANewLeaderCorrectsAnOutdatedRateAtOnce(t *testing.T) {
 		want  int64
 	}{
 		"the tuning has ended": {[]int64{100}, 100},
-		"a mixed mean":         {[]int64{90}, 90},
-		"noise":                {[]int64{87}, 86},
+		"noise":                {[]int64{90}, 86},
 		"a later odd sample":   {[]int64{86, 100}, 86},
 	} {
 		var u usage

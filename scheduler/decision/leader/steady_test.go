@@ -40,9 +40,16 @@ func TestATrackerRefinesTheRoughFigureOfAStart(t *testing.T) {
 		return booked
 	}
 	expect.Equal(t, "the first window", after(firstWindow, 1002), 1002)
-	expect.Equal(t, "one later window", after(laterWindow, 1004), 1002)
-	expect.Equal(t, "two later windows", after(laterWindow, 1004), 1004)
-	expect.Equal(t, "noise from then on", after(2*laterWindow, 1006), 1004)
+	expect.Equal(t, "one later window", after(laterWindow, 1024), 1002)
+	expect.Equal(t, "two later windows", after(laterWindow, 1024), 1024)
+	expect.Equal(t, "noise from then on", after(2*laterWindow, 1046), 1024)
+	tr.restart(booked)
+	after(firstWindow, 1024)
+	expect.Equal(t, "a mean that confirms the figure", after(2*laterWindow, 1030), 1024)
+	expect.Equal(t, "noise after that", after(2*laterWindow, 1046), 1024)
+	tr.restart(booked)
+	after(firstWindow, 1024)
+	expect.Equal(t, "one window that is far off", after(laterWindow, 1070), 1070)
 }
 
 func TestASteadyLevelMovesAfterTwoWindows(t *testing.T) {

@@ -18,6 +18,8 @@ const (
 	maxMissing = 3
 	// jump is the change of a window's mean that is booked at once.
 	jump workload.PPM = 100_000
+	// confirmation is the distance within which a longer mean confirms a rough figure, which saves an entry in the log.
+	confirmation workload.PPM = 10_000
 	// maxDrift is the error, in samples' worth of the figure, that a smaller change may add up to.
 	maxDrift = 3
 )
@@ -28,7 +30,7 @@ type tracker struct {
 	window  mean
 	since   mean // It holds the full windows since the figure last changed.
 	missing int
-	// rough counts the means that will replace the booked figure in any case. After a warm-up it rests on one sample.
+	// rough counts the means that will soon check the booked figure. After a warm-up it rests on one sample.
 	rough int
 }
 
@@ -64,8 +66,13 @@ func (t *tracker) add(sample, booked int64) int64 {
 	t.since.add(t.window.value)
 	t.window = mean{}
 	drift := workload.MulDiv(distance(t.since.value, booked), t.since.count*laterWindow, maxDrift, workload.Down)
-	if drift > booked || (t.rough > 0 && t.since.count > 1) {
+	beyondNoise := differs(t.since.value, booked, 3*confirmation)
+	checksRough := t.rough > 0 && (t.since.count > 1 || beyondNoise)
+	if drift > booked || (checksRough && differs(t.since.value, booked, confirmation)) {
 		return t.reset(t.since.value)
+	}
+	if checksRough {
+		t.rough = 0
 	}
 	return booked
 }
