@@ -156,3 +156,29 @@ func TestACapCountsAStartingASICsHigherDraw(t *testing.T) {
 		t.Errorf("got %.0f W after %d starts, want at most 3,050 W after a start", got, h.starts())
 	}
 }
+
+// The first correction holds only the draw. The rate must follow it, and not wait as if the machine were still tuning.
+func TestAnASICThatIsFarWorseThanItsProfileSoonRests(t *testing.T) {
+	worn := a1
+	worn.modes = map[string]mode{"sha256d": {50e12, 3600}}
+	h := modesHall(t, worn, 0.05, 1)
+	h.playFor(15 * time.Minute)
+	if m := h.asics.machines[0]; m.hashes() || m.starts != 1 {
+		t.Errorf("got hashing = %t after %d starts, want rest after one start", m.hashes(), m.starts)
+	}
+}
+
+// The reading is older than its lifetime by then, but samples have confirmed it until the restart.
+func TestAnASICKeepsItsReadingThroughARestart(t *testing.T) {
+	t.Parallel()
+	hungry := a1
+	hungry.precise, hungry.modes = true, map[string]mode{"sha256d": {100e12, 3200}}
+	h := modesHall(t, hungry, 0.02, 1)
+	h.playFor(7 * time.Hour)
+	m := h.asics.machines[0]
+	m.restart()
+	h.playFor(40 * time.Second)
+	if got := m.record().Work.Watts; got < 3150 {
+		t.Errorf("got a counted draw of %d W, want the measured one of about 3,200 W", got)
+	}
+}

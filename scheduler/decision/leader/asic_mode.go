@@ -14,6 +14,8 @@ type asicMode struct {
 	exceeded bool // The last sample showed a higher draw than the machine counts with.
 	// outdated says that the next steady level replaces the reading, however little it differs.
 	outdated bool
+	// profileRate says that the outdated reading has a measured draw, but still the profile's rate.
+	profileRate bool
 	// rated is the last Sample.Rated that the machine gave, and switchedAt the real time of its last change.
 	rated      int64
 	switchedAt workload.Instant
@@ -42,7 +44,7 @@ func (r *Readings) restartSwitched(now workload.Instant) {
 	}
 	if switched {
 		for _, s := range recent {
-			delete(r.series, s)
+			r.restartSeries(s)
 		}
 	}
 }
@@ -61,7 +63,7 @@ func (r *Readings) followModes(lists readingLists, now workload.Instant) {
 		if !rose {
 			continue
 		}
-		delete(r.series, subject) // No reading may span two modes.
+		r.restartSeries(subject) // No reading may span two modes.
 		list := lists.of(subject.owner)
 		if raised.Hashrate > 0 {
 			raised.Setting, raised.At = subject.setting, now
@@ -98,7 +100,7 @@ func (m *asicMode) observe(rating state.Rating, o market.Option, setting market.
 	if !rose {
 		return market.Reading{}, false
 	}
-	m.outdated = true
+	m.outdated, m.profileRate = true, wrongProfile
 	// The rate may still climb. The machine keeps its efficiency meanwhile, so that no price stops it.
 	expected := workload.MulDiv(counted.Hashrate, int64(watts), int64(max(counted.Watts, 1)), workload.Down)
 	if wrongProfile {

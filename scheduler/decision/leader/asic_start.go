@@ -65,6 +65,10 @@ func (a *asicStart) settled(values *valuer, d *state.Device, s workload.Sample, 
 		a.changed, a.level, a.reachedFull = now, a.rate, true
 		return true
 	}
+	counted := a.option.Watts
+	if a.mode.outdated && a.mode.profileRate {
+		counted = mode.Power
+	}
 	wait := tuningTime << min(tries, 1)
 	if a.reachedFull {
 		wait = faultTime
@@ -78,8 +82,8 @@ func (a *asicStart) settled(values *valuer, d *state.Device, s workload.Sample, 
 		return true // Its mode holds it lower, and its draw follows its rate.
 	case now.Sub(a.changed) >= wait:
 		return true
-	case s.Watts > a.option.Watts.Share(workload.One+jump, workload.Up):
-		return true // Caps need a higher draw at once.
+	case s.Watts > counted.Share(workload.One+jump, workload.Up):
+		return true // Caps need a higher draw at once, and the rate that goes with it decides whether the machine pays.
 	}
 	// A figure that stops nothing may count early, unless it would rank a starting machine below its like.
 	expected := min(a.option.Hashrate, cmp.Or(a.boards, workload.One).Of(mode.Hashrate, workload.Down))

@@ -176,7 +176,7 @@ func (r *Readings) collect(v *state.View, now Now, sample Sampler) map[subject][
 			continue
 		}
 		if p.asic != nil && !p.asic.settled(values, d, s, r.retries.tries(id)) {
-			delete(r.series, p.subjects[0]) // No reading may span a restart.
+			r.restartSeries(p.subjects[0]) // No reading may span a restart.
 			continue
 		}
 		if usable && p.collapse != nil && !p.collapse.settled(shown.hashrate, now.Market) {
@@ -304,6 +304,13 @@ func (r *Readings) update(s subject, samples []figures, list market.Readings, no
 	}
 	series.onTrial++
 	return reading, series.onTrial >= trialRounds
+}
+
+// restartSeries forgets a subject's samples. The time of the last one stays, so that its reading does not expire early.
+func (r *Readings) restartSeries(s subject) {
+	if old := r.series[s]; old != nil {
+		*old = series{confirmed: old.confirmed}
+	}
 }
 
 func (s subject) isASICModel() bool {
