@@ -78,7 +78,10 @@ var Fields = []Field{
 	{Path: "offers[].net_micro_per_hour", Unit: microHour, Max: MaxScalar, Default: Required, Meaning: "revenue of the whole offer before energy"},
 	{Path: "offers[].watts_meter", Unit: watts, Max: MaxScalar, Default: Required, Meaning: "draw of the whole offer, at least the idle draw of its devices"},
 	{Path: "offers[].unpaid", Range: "true, false", Default: "false", Meaning: "its revenue only weighs it; rows of revenue and cash count nothing for it"},
-	{Path: "offers[].paid_micro_per_hour", Unit: microHour, Max: MaxScalar, Default: "0", Meaning: "what rows of revenue and cash count in the place of its revenue, unless 0"},
+	{Path: "offers[].paid_micro_per_hour", Unit: microHour, Max: MaxScalar, Default: "0",
+		Meaning: "what rows of revenue and cash count in the place of its revenue, unless 0"},
+	{Path: "offers[].overdraw_watts", Unit: watts + " per device", Range: "0 to watts_meter / width", Default: "0",
+		Meaning: "the part of the draw that a floor of power does not count"},
 
 	{Path: "tenants", Unit: "tenants", Max: maxClasses, Default: "0", Meaning: "how many there are"},
 	{Path: "coins", Unit: "coins", Max: maxClasses, Default: "0", Meaning: "how many there are"},

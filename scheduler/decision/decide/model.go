@@ -113,6 +113,8 @@ type Offer struct {
 	Unpaid bool `json:"unpaid,omitempty"`
 	// PaidMicroPerHour is what those rows count, as NetMicroPerHour may include a priority. With 0 they count that.
 	PaidMicroPerHour int64 `json:"paid_micro_per_hour,omitempty"`
+	// OverdrawWatts is the part of each device's draw that exceeds its profile. A floor of power does not count it.
+	OverdrawWatts int64 `json:"overdraw_watts,omitempty"`
 }
 
 // Revenue returns what rows of revenue and cash count for the offer, in micro per hour.
@@ -219,6 +221,14 @@ func (r *Row) CountsCoin(coin int) bool {
 // CountsTenant reports whether a RowAmount counts the jobs of a tenant.
 func (r *Row) CountsTenant(tenant int) bool {
 	return !r.NoJobs && r.Others != (r.Part == PartJobs || r.Part == PartTenant && r.Tenant == tenant)
+}
+
+// UncountedWatts returns the part of an offer's draw that a RowPower leaves out.
+func (r *Row) UncountedWatts(o *Offer) int64 {
+	if r.Sense == AtLeast {
+		return o.Width * o.OverdrawWatts
+	}
+	return 0
 }
 
 // Pick returns the figure that the measure counts.

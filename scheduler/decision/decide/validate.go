@@ -181,6 +181,7 @@ func (v *validator) offers() {
 		v.figure("offers", i, "net_micro_per_hour", o.NetMicroPerHour, MaxScalar)
 		v.figure("offers", i, "paid_micro_per_hour", o.PaidMicroPerHour, MaxScalar)
 		v.figure("offers", i, "watts_meter", o.WattsMeter, MaxScalar)
+		v.figure("offers", i, "overdraw_watts", o.OverdrawWatts, max(o.WattsMeter, 0)/max(o.Width, 1))
 		if o.Width == 0 {
 			v.bad(fmt.Sprintf("offers[%d].width", i), "must be at least 1 device")
 		}

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
@@ -197,4 +198,18 @@ func (ps *paces) jobMoney(j *state.Job, ci int) (market.Money, bool) {
 		money.Watts = max(money.Watts, underLimit(ps.measuredDrawIn(j, ci), step.Cap).AtMeter(c.pue)+c.nodeRise)
 	}
 	return money, trains
+}
+
+// overdraw returns the watts that jobMoney has added on every device of a job's segments. A floor must not count them. It
+// would prefer the hungrier of two jobs, and the next round, which goes by the profiles, would undo that.
+func (ps *paces) overdraw(j *state.Job, segments []segment) int64 {
+	if !ps.terms.measured {
+		return 0
+	}
+	least := int64(math.MaxInt64)
+	for _, s := range segments {
+		profile, _ := ps.training(s.class, ps.payerOf(j), ps.flexOf(j.Spec))
+		least = min(least, s.money.Watts-profile.Watts)
+	}
+	return max(least, 0)
 }

@@ -87,3 +87,16 @@ func TestNoJobStartsOnPowerThatAnotherOverdraws(t *testing.T) {
 	w.run()
 	w.wantJob(second, workload.Queued, workload.CodeCap)
 }
+
+func TestAFloorDoesNotPreferTheJobThatOverdraws(t *testing.T) {
+	w := worldOfG1(t, 2, northHaving("power: {cap: 610W}"), "{kind: Calendar, name: heat, site: north, floor: {power: 610W}}")
+	weak := w.submit("weak", 1, "1", savesWithin(time.Second))
+	strong := w.submit("strong", 1, "2", savesWithin(time.Second))
+	w.run()
+	w.pass(time.Hour)
+	w.measureJob(strong, 300)
+	w.measureJob(weak, 340)
+	w.run()
+	w.wantPhase(workload.Active, strong)
+	w.wantPhase(workload.Queued, weak)
+}

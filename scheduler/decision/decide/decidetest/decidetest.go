@@ -112,6 +112,7 @@ func Tiny(pick func(n int) int) decide.Problem {
 				o.PerNode = 0
 			}
 			o.WattsMeter = o.Width * (p.Classes[c].IdleWatts + int64(pick(300)))
+			o.OverdrawWatts = (o.WattsMeter/o.Width - p.Classes[c].IdleWatts) / 8 * (o.WattsMeter % 2)
 			same := func(x decide.Offer) bool { return x.Class == o.Class && x.Width == o.Width && x.PerNode == o.PerNode }
 			if !slices.ContainsFunc(p.Offers[first:], same) {
 				p.Offers = append(p.Offers, o)

@@ -363,6 +363,9 @@ func lacks(p *decide.Problem, pl *decide.Plan, r decide.Row, watts []int64, unde
 			continue
 		}
 		for _, o := range prorated(p, f) {
+			if sees(o.Class) && r.Sense == decide.AtLeast {
+				draw -= o.Width * p.Offers[f].OverdrawWatts
+			}
 			count(o.Class, r.Part == decide.PartJobs || r.Part == decide.PartTenant && r.Tenant == p.Jobs[j].Tenant, 1, o.Width, o.WattsMeter, o.Revenue())
 		}
 	}

@@ -109,7 +109,7 @@ func (in *instance) specialOffer(r, f int) int64 {
 	pr, o := &p.Rows[r], in.segment(f)
 	switch pr.Kind {
 	case decide.RowPower:
-		return sign(pr) * decide.PPM * in.offW[f]
+		return sign(pr) * decide.PPM * (in.offW[f] - pr.UncountedWatts(o))
 	case decide.RowAmount:
 		if pr.CountsTenant(p.Jobs[o.Job].Tenant) {
 			return sign(pr) * decide.PPM * pr.Measure.Pick(o.Width, o.WattsMeter, o.Revenue())

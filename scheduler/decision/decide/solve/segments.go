@@ -158,6 +158,7 @@ func (in *instance) compileSegments() {
 			revenue := mulDivCeil(o.NetMicroPerHour, width, o.Width) - booked // Rounding the running total keeps the sum exact.
 			booked += revenue
 			figures := decide.Offer{Job: o.Job, Class: s.Class, Width: s.Width, NetMicroPerHour: revenue, WattsMeter: s.WattsMeter, Unpaid: o.Unpaid}
+			figures.OverdrawWatts = o.OverdrawWatts
 			if o.PaidMicroPerHour > 0 {
 				figures.PaidMicroPerHour = mulDivCeil(o.PaidMicroPerHour, s.Width, o.Width)
 			}

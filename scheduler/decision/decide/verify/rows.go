@@ -112,7 +112,7 @@ func (a *audit) segmentAdds(r int, o segment) *big.Int {
 	above := a.aboveIdle(o)
 	switch row.Kind {
 	case decide.RowPower:
-		return mul(wattCoefficient(row), above)
+		return mul(wattCoefficient(row), above-row.UncountedWatts(o.Offer))
 	case decide.RowPreempt:
 		if job.Current == decide.None || o.Class != a.p.Offers[o.offer].Class { // A job counts once, with its first segment.
 			return new(big.Int)

@@ -33,6 +33,7 @@ func (a *audit) divide() {
 		upTo := func(devices int64) int64 { return roundUp(mul(o.NetMicroPerHour, devices), o.Width).Int64() }
 		own := &decide.Offer{Job: o.Job, Class: s.Class, Width: s.Width, WattsMeter: s.WattsMeter, NetMicroPerHour: upTo(before+s.Width) - upTo(before)}
 		own.Unpaid, own.PaidMicroPerHour = o.Unpaid, roundUp(mul(o.PaidMicroPerHour, s.Width), o.Width).Int64()
+		own.OverdrawWatts = o.OverdrawWatts
 		a.divided[s.Offer] = append(a.divided[s.Offer], segment{own, s.Offer, s})
 		before += s.Width
 	}
