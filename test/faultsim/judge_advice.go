@@ -110,13 +110,32 @@ func (w *world) checkAdvisedBid(id workload.JobID, bid int64) {
 
 func (w *world) followNoBid(id workload.JobID) {
 	asked := w.wall()
-	if _, undisturbed := w.tryBid(id, lavishBid); !undisturbed {
+	if _, undisturbed := w.tryBid(id, lavishBid); !undisturbed || !w.finishStart(id) {
 		return
 	}
 	w.cover[followedNoBid]++
 	if w.runsSince(id, asked.Add(firstRound)) {
 		w.fail(ruleAdvice, "at a bid of %d, job %d runs, want it to wait at any bid", lavishBid, id)
 	}
+}
+
+// finishStart plays until a round has seen a job that is still starting, as the job that it has stopped may only then
+// take the devices back. It reports false if the planner got news, or the start does not end.
+func (w *world) finishStart(id workload.JobID) bool {
+	starting := func() bool {
+		j := w.state.Jobs.Ref(id)
+		a, _ := j.Current()
+		return j.Phase == workload.Active && a.Started == 0
+	}
+	for deadline := w.now + adviceLasts; starting(); {
+		if w.now >= deadline || !w.runUndisturbed(atOnce) {
+			return false
+		}
+		if !starting() {
+			return w.runUndisturbed(atOnce)
+		}
+	}
+	return true
 }
 
 // runsSince reports whether a job has held its devices from an instant on.
