@@ -65,15 +65,22 @@ func (w *world) checkTimeLimit(p *proc) {
 
 // margin returns an hour's income on a coin, and its cost above rest.
 func (m *machine) margin(name workload.CoinName) (income, cost float64) {
+	return m.marginAt(name, m.n.w.now)
+}
+
+// marginAt returns the margin at the energy price of another time.
+func (m *machine) marginAt(name workload.CoinName, when time.Duration) (income, cost float64) {
 	w, at := m.n.w, m.n.site
 	now := m.steady(w.coins[name].algorithm)
-	return w.gross(name, now.rate), (now.watts - m.idle + float64(m.device.NodeDraw.Busy-m.device.NodeDraw.Idle)) * at.pue / 1000 * at.price(w.now)
+	return w.gross(name, now.rate), (now.watts - m.idle + float64(m.device.NodeDraw.Busy-m.device.NodeDraw.Idle)) * at.pue / 1000 * at.price(when)
 }
 
 // pays reports whether some working pool clearly pays for the machine's energy.
-func (m *machine) pays() bool {
+func (m *machine) pays() bool { return m.paysAt(m.n.w.now) }
+
+func (m *machine) paysAt(when time.Duration) bool {
 	for _, p := range m.n.w.pools { // The order does not matter for a yes or no.
-		if income, cost := m.margin(p.coin); income > 0 && income > clearly*cost && !p.dead && !p.mute {
+		if income, cost := m.marginAt(p.coin, when); income > 0 && income > clearly*cost && !p.dead && !p.mute {
 			return true
 		}
 	}
@@ -117,7 +124,9 @@ func (w *world) mayRest(m *machine, why workload.Code) bool {
 		return w.recent(poolFault, retryTime)
 	case workload.CodeMinerMissing, workload.CodeCrashLoop, workload.CodeStartFailed:
 		return w.recent(processFault, retryTime)
-	case workload.CodeNoPrice, workload.CodeUnprofit, workload.CodeStable: // The last price holds.
+	case workload.CodeStable: // A start is in vain if energy becomes dear before the warm-up ends.
+		return len(w.lostFeeds) > 0 || !m.paysAt(w.now+m.warmUp)
+	case workload.CodeNoPrice, workload.CodeUnprofit: // The last price holds.
 		return len(w.lostFeeds) > 0
 	}
 	return false

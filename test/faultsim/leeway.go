@@ -81,6 +81,9 @@ func (s second) pay() band {
 	paidLately := slices.ContainsFunc(window, func(then moment) bool { return then.pay > 0 })
 	for _, then := range window {
 		b = b.including(then.pay)
+		if then.pid != s.tape[s.at].pid {
+			b = b.including(0) // The pause between two jobs may lie wholly between two moments.
+		}
 		if then.cutPay > 0 {
 			b = b.including(then.cutPay)
 		}
