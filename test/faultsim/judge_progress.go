@@ -111,7 +111,8 @@ func (w *world) mayRest(m *machine, why workload.Code) bool {
 	case workload.CodeOffer:
 		return w.under(offerLimit, m.n)
 	case workload.CodeCap:
-		return w.lacksPower(m.n, m.worstCase())
+		byProfile := len(m.record().Readings) == 0 // The profile may name more watts than this machine draws.
+		return w.lacksPower(m.n, m.worstCase()*valueIf(byProfile, 1+profileError, 1))
 	case workload.CodePeak:
 		return m.n.site.peakPrice > 0
 	case workload.CodeTarget:

@@ -1,6 +1,7 @@
 package faultsim
 
 import (
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -66,10 +67,12 @@ func (w *world) recordTapes() {
 	w.every(time.Second, record)
 }
 
-// recordReturn marks the second in which a silent node registers. Its silence may lie wholly between two moments.
+// recordReturn marks the second in which a silent node registers. Its silence may lie wholly between two moments. If it
+// registers again before its samples have settled, the leader counts anew.
 func (w *world) recordReturn(id workload.NodeID) {
 	for m, tape := range w.counted.tapes.machines { // Each has its own tape, so the order does not matter.
-		if m.device.ID.Node() == id && m.record().Use.Kind == workload.Unknown {
+		unsettled := slices.ContainsFunc(tape[max(len(tape)-settleLag, 0):], func(then moment) bool { return then.away })
+		if m.device.ID.Node() == id && (m.record().Use.Kind == workload.Unknown || unsettled) {
 			tape[len(tape)-1].away = true
 		}
 	}
