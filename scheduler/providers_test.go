@@ -30,7 +30,6 @@ func TestProvidersThatPeopleHave(t *testing.T) {
 	entra := claims{"msgraph_host": "graph.microsoft.com"}
 	overage := claims{"tid": "t", "preferred_username": "Lea@example.org", "_claim_names": claims{"groups": "src1"},
 		"_claim_sources": claims{"src1": claims{"endpoint": p.URL + "/retired"}}}
-	usual := s.authority.Login().Config
 	for _, c := range []struct {
 		name          string
 		says, claims  claims
@@ -53,7 +52,7 @@ func TestProvidersThatPeopleHave(t *testing.T) {
 		p.says, p.scopes, p.graph = c.says, c.scopes, c.graph
 		p.is(c.claims)
 		provider := s.authority.Login()
-		provider.Config = usual
+		provider.Scopes, provider.Unverified = nil, false // Only requests read these; the server's loops read other settings.
 		if c.set != nil {
 			c.set(&provider.Config)
 		}
