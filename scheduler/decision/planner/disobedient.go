@@ -24,9 +24,10 @@ func (s *sites) atRest(d state.Device) market.Money {
 }
 
 // failingOption returns the assigned option that a device fails to run, because its miner keeps exiting or it
-// refuses control. The device earns nothing until the option runs.
+// refuses control. The device earns nothing until the option runs. A new order keeps its worth until it has had its try,
+// or the next round would withdraw it.
 func (b *base) failingOption(d state.Device) workload.OptionID {
-	if d.Assigned.Kind != workload.Mining || !d.NeedsAttention(b.Wall) || d.Failed.Again != 0 {
+	if d.Assigned.Kind != workload.Mining || !d.NeedsAttention(b.Wall) || d.Failed.Again != 0 || d.Failed.Reordered {
 		return ""
 	}
 	return d.Assigned.Option

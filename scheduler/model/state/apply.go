@@ -459,6 +459,9 @@ func (s *State) move(d Device, m Move, plan uint64) {
 	use := m.Use
 	d.SkipsDwell = use.Kind == workload.Mining && (d.AwaitsTakeover() || d.Watched()) && s.Has(FeatureRetries)
 	s.supersede(&d)
+	if use.Kind == workload.Mining && s.Has(FeatureReorders) {
+		d.recordNewOrder()
+	}
 	switch {
 	case use.Kind != workload.Parked || d.Assigned.Kind == workload.Training:
 		d.Left = ""

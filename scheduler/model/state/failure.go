@@ -22,6 +22,8 @@ type Failure struct {
 	Trial bool `json:"trial,omitempty"`
 	// Again is when mining restarted, or 0 if it has not.
 	Again workload.Instant `json:"again,omitempty"`
+	// Reordered says that the device has had a new order to mine since the failure.
+	Reordered bool `json:"reordered,omitempty"`
 }
 
 // minerRecoveryMillis is how many milliseconds a miner must run before its failures are forgotten. A node clears its
@@ -59,6 +61,15 @@ func (d *Device) recordStart(wall workload.Instant) {
 	if d.Failed.Again == 0 {
 		f := *d.Failed
 		f.Again = wall
+		d.Failed = &f
+	}
+}
+
+// recordNewOrder records that a failed device gets another try.
+func (d *Device) recordNewOrder() {
+	if d.Failed != nil {
+		f := *d.Failed
+		f.Reordered = true
 		d.Failed = &f
 	}
 }

@@ -198,6 +198,7 @@ const (
 	FeatureEstimateMargin Feature = Version17 // In a new cluster, a curtailment leaves a margin for estimated watts.
 
 	FeatureNodePeakDraw Feature = Version17 // An attempt's peak draw is that of the node on which it draws most.
+	FeatureReorders     Feature = Version17 // A miner's failure records that a new order has followed it.
 	FeatureUnseenSpares Feature = Version17 // Unseen work pays the fee of the pool for which the device worked last.
 
 	FeatureOutages              Feature = Version17 // The log records the times in which the cluster had no leader.
