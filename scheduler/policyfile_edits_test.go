@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"strings"
@@ -10,9 +11,11 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/policy/change"
 	"github.com/sluice-project/sluice/scheduler/parts/policy/policyfile"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/wait"
+	"github.com/sluice-project/sluice/workload"
 )
 
 const overwrite = "# sluice: overwrite\n"
@@ -77,6 +80,28 @@ func TestAFirstPolicyFileReplacesChangesOnlyOnRequest(t *testing.T) {
 			expect.Equal(t, "the incidents", w.fault("s1")+w.warnings("s1"), "")
 			expect.Equal(t, "the number of warnings", len(w.services["s1"].Status().GetWarnings()), 2)
 		})
+	}
+}
+
+func TestAPolicyFileThatComesIntoForceLateReportsWhatItReplaces(t *testing.T) {
+	t.Parallel()
+	w := newFileWorld(t)
+	w.write(versions{"Tenant/a": 1}.text(), fileServers...)
+	w.byHand(versions{"Tenant/a": 2}.text())
+	isLate := true
+	apply := func(ctx context.Context, r *sluicev1.ApplyPolicyRequest) (*sluicev1.ApplyPolicyResponse, change.Change, error) {
+		m, c, err := w.s.operator.ApplyFile(ctx, r)
+		if err != nil || !isLate {
+			return m, c, err
+		}
+		isLate = false
+		return nil, change.Change{}, &workload.Error{Kind: workload.Unavailable, Kept: true}
+	}
+	w.services["s1"] = policyfile.New(w.s.env, leadsAs{w.s.cluster, w, "s1"}, w.s.PolicySource(), apply, w.path("s1"))
+	w.write(versions{"Tenant/a": 3}.text(), "s1")
+	w.wantPolicy("the file has changed", versions{"Tenant/a": 3})
+	if got, want := w.warnings("s1"), "it replaces a user's change"; !strings.Contains(got, want) {
+		t.Errorf("got the warnings %q, want %q in them", got, want)
 	}
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/test/wait"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // fileWorld runs the policy files of two servers, pass by pass, against the log, etcd and API of one real server.
@@ -107,6 +108,11 @@ func (w *fileWorld) asAnn() context.Context {
 func (w *fileWorld) byHand(document string, remove ...string) (notes string) {
 	w.t.Helper()
 	m, err := w.s.operator.ApplyPolicy(w.asAnn(), &sluicev1.ApplyPolicyRequest{Document: document, Delete: remove})
+	if workload.IsKept(err) { // On a busy machine, the leader may read etcd later than the call waits.
+		var stored config.Snapshot
+		stored, err = w.s.PolicySource().Load(w.t.Context())
+		wait.Until(w.t, "the change is in force", func() bool { return w.s.View().InForce(stored.Revision) })
+	}
 	expect.NoError(w.t, err)
 	w.settle()
 	return strings.Join(m.GetNotes(), "\n")

@@ -179,6 +179,13 @@ func (s *Service) withdraw(ctx context.Context, v *state.View, r *record) error 
 	return s.save(ctx, r)
 }
 
+// lateVersion is a version of the file that etcd has stored, but that did not come into force in time. The next attempt
+// no longer finds the users' changes that it has replaced.
+type lateVersion struct {
+	digest string
+	edits  []string
+}
+
 // submit passes the file through the checks of `sluice policy apply`, and enters the result into r.
 func (s *Service) submit(ctx context.Context, v *state.View, r *record, text string) error {
 	docs, err := config.Parse(s.path, []byte(text))
@@ -201,16 +208,24 @@ func (s *Service) submit(ctx context.Context, v *state.View, r *record, text str
 	if isFirst && len(edits) > 0 && !allowsOverwrite(text) {
 		return overwriteError(edits)
 	}
+	digest := digestOf([]byte(text))
+	if len(edits) == 0 && s.late.digest == digest {
+		edits = s.late.edits
+	}
 	m, c, err := s.apply(s.asFile(ctx), &sluicev1.ApplyPolicyRequest{File: s.path, Document: text, Delete: remove,
 		CheckIndex: v.Edition().Number(), Comment: "the policy file on " + s.Self + " has changed"})
+	if workload.IsKept(err) {
+		s.late = lateVersion{digest, edits}
+	}
 	if err != nil {
 		return err
 	}
+	s.late = lateVersion{}
 	warnings = append(warnings, m.GetWarnings()...)
 	for _, note := range slices.Concat(warnings, m.GetNotes()) {
 		s.Logger.Warn("a note on the policy file", "file", s.path, "note", note)
 	}
-	taken := content{Path: s.path, Digest: digestOf([]byte(text)), Documents: map[string]string{}, Warnings: warnings}
+	taken := content{Path: s.path, Digest: digest, Documents: map[string]string{}, Warnings: warnings}
 	if len(warnings) > 0 || (len(edits) > 0 && !isFirst) { // A first application replaces changes only on request.
 		taken.AlertUntil = alertEnd()
 	}

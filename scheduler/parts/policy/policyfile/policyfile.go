@@ -60,6 +60,7 @@ type Service struct {
 	first      firstFile
 	lastRead   *reading
 	refused    refusal
+	late       lateVersion
 	passes     int
 	failures   int // So many passes in a row have met an outage.
 	aheadSince int // In this pass the file became due on a follower.
