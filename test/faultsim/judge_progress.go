@@ -111,8 +111,7 @@ func (w *world) mayRest(m *machine, why workload.Code) bool {
 	case workload.CodeOffer:
 		return w.under(offerLimit, m.n)
 	case workload.CodeCap:
-		byProfile := len(m.record().Readings) == 0 // The profile may name more watts than this machine draws.
-		return w.lacksPower(m.n, m.worstCase()*valueIf(byProfile, 1+profileError, 1))
+		return m.lacksPowerToStart()
 	case workload.CodePeak:
 		return m.n.site.peakPrice > 0
 	case workload.CodeTarget:
@@ -181,6 +180,13 @@ func (w *world) lacksPower(n *node, more float64) bool {
 		}
 		return watts*l.site.pue*(1+sensorError) > w.allowed(l)
 	})
+}
+
+// lacksPowerToStart reports whether some cap has no room for a resting machine. Until it has run, it counts with its
+// profile, which may name more watts than it draws.
+func (m *machine) lacksPowerToStart() bool {
+	byProfile := len(m.record().Readings) == 0
+	return m.n.w.lacksPower(m.n, m.worstCase()*valueIf(byProfile, 1+profileError, 1))
 }
 
 // worstCase returns the draw that Sluice must allow for. Until a machine has run, that may be the most of its kind.

@@ -81,7 +81,7 @@ func (s second) pay() band {
 	paidLately := slices.ContainsFunc(window, func(then moment) bool { return then.pay > 0 })
 	for _, then := range window {
 		b = b.including(then.pay)
-		if then.pid != s.tape[s.at].pid {
+		if now := s.tape[s.at]; now.pay > 0 && then.pay > 0 && then.pid != now.pid {
 			b = b.including(0) // The pause between two jobs may lie wholly between two moments.
 		}
 		if then.cutPay > 0 {
@@ -175,10 +175,11 @@ func (s second) isGuess() bool {
 }
 
 // isBack reports whether the machine has just come into sight, which may be within this second. The leader may still have
-// a sample from before.
+// a sample from before. A new leader during that time counts anew.
 func (s second) isBack() bool {
 	next := s.tape[min(s.at+1, len(s.tape)-1)]
-	return (!s.tape[s.at].away || !next.away) && s.wasAway(settleLag)
+	again := slices.ContainsFunc(s.window(settleLag), func(then moment) bool { return then.registers })
+	return (!s.tape[s.at].away || !next.away) && s.wasAway(valueIf(again, 2*settleLag, settleLag))
 }
 
 // price returns a price. The last one that was read holds, and a node's late report counts at its hour's mean.

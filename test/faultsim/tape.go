@@ -1,7 +1,6 @@
 package faultsim
 
 import (
-	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -32,6 +31,8 @@ type moment struct {
 	heard bool
 	// away says that only its node's later report can tell of this moment.
 	away bool
+	// registers says that its node registers again without having been silent, as with a new leader.
+	registers bool
 	// since is when the log noted its present use.
 	since workload.Instant
 	// unbooked says that its miner runs on under an old order, in a cluster that still books as the last release.
@@ -67,13 +68,15 @@ func (w *world) recordTapes() {
 	w.every(time.Second, record)
 }
 
-// recordReturn marks the second in which a silent node registers. Its silence may lie wholly between two moments. If it
-// registers again before its samples have settled, the leader counts anew.
+// recordReturn marks the second in which a node registers. Its silence may lie wholly between two moments.
 func (w *world) recordReturn(id workload.NodeID) {
 	for m, tape := range w.counted.tapes.machines { // Each has its own tape, so the order does not matter.
-		unsettled := slices.ContainsFunc(tape[max(len(tape)-settleLag, 0):], func(then moment) bool { return then.away })
-		if m.device.ID.Node() == id && (m.record().Use.Kind == workload.Unknown || unsettled) {
+		switch {
+		case m.device.ID.Node() != id:
+		case m.record().Use.Kind == workload.Unknown:
 			tape[len(tape)-1].away = true
+		default:
+			tape[len(tape)-1].registers = true
 		}
 	}
 }

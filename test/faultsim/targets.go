@@ -101,5 +101,5 @@ func (t *target) favoursOthers() bool {
 // fixed. Any other target can only if its use needs the power.
 func (w *world) yieldsToTarget(m *machine) bool {
 	t := w.target
-	return t != nil && (t.ceiling && t.fixed && t.mines() || w.lacksPower(m.n, m.worstCase()))
+	return t != nil && (t.ceiling && t.fixed && t.mines() || m.lacksPowerToStart())
 }
