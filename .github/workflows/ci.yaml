@@ -19,7 +19,7 @@ jobs:
       FULL: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
     # The tests need Debian's packages, and root for cgroups, mounts and network namespaces.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
@@ -30,7 +30,7 @@ jobs:
         run: git config --system safe.directory '*'
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v3
         if: env.FULL == 'true'
         with:
@@ -56,7 +56,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
       # An hour plays far fewer than 86,400 seeds, so no night repeats another's. A failure prints its seed.
       - run: make simulate FOR=60m SEED="$(date +%s)"
 
@@ -69,6 +69,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true # The standard library is checked too.
       - run: make vulncheck

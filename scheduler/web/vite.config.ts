@@ -49,7 +49,7 @@ export default defineConfig({
     chunkSizeWarningLimit: 1000, // TestScriptsStaySmall bounds the compressed size.
     minify: 'terser', // Its output compresses better than esbuild's.
     terserOptions: { compress: { passes: 2 } },
-    rollupOptions: {
+    rolldownOptions: {
       output: {
         entryFileNames: 'assets/app.js',
         chunkFileNames: 'assets/[name]-[hash].js',

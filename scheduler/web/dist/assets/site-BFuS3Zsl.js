@@ -1,0 +1,1 @@
+import{Lt as t,wr as s}from"./app.js";var a=(a,r)=>s(a.status.market_ms,t(a.status.sites,r)),r=t=>[t.from&&`from ${t.from}`,t.until&&`until ${t.until}`].filter(Boolean).join(" ");export{a as n,r as t};
