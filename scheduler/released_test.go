@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"testing"
 
@@ -157,8 +158,14 @@ func TestReleasedHistoryGivesTheSameState(t *testing.T) {
 	released.Each(t, releasedHistoryGivesTheSameState)
 }
 
+// withoutBlockData drops the compressed hours from a saved state, as State.Checksum does. Their bytes depend on the
+// version of Go, and the digest beside them covers their content.
+func withoutBlockData(saved []byte) []byte {
+	return regexp.MustCompile(`("sha256":"[0-9a-f]{64}"),"data":"[^"]*"`).ReplaceAll(saved, []byte("$1"))
+}
+
 func releasedHistoryGivesTheSameState(t *testing.T, release released.Release) {
-	want := bytes.SplitAfter(release.Read(t, "backup"), []byte("\n"))[3] // as the released program wrote it
+	want := withoutBlockData(bytes.SplitAfter(release.Read(t, "backup"), []byte("\n"))[3]) // as the released program wrote it
 	f := releasedBackup(t, release)
 	dir := t.TempDir()
 	unpackReleased(t, release, dir)
@@ -181,16 +188,16 @@ func releasedHistoryGivesTheSameState(t *testing.T, release released.Release) {
 		}
 		s.Apply(e.Index, c)
 	}
-	var got bytes.Buffer
-	if err := s.Save(&got); err != nil {
+	var saved bytes.Buffer
+	if err := s.Save(&saved); err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(got.Bytes(), want) {
+	if got := withoutBlockData(saved.Bytes()); !bytes.Equal(got, want) {
 		at := 0
-		for at < min(got.Len(), len(want)) && got.Bytes()[at] == want[at] {
+		for at < min(len(got), len(want)) && got[at] == want[at] {
 			at++
 		}
 		from := max(0, at-200)
-		t.Errorf("after entry %d the states differ at byte %d:\n%s\nthe released program has\n%s", s.Index, at, got.Bytes()[from:min(at+200, got.Len())], want[from:min(at+200, len(want))])
+		t.Errorf("after entry %d the states differ at byte %d:\n%s\nthe released program has\n%s", s.Index, at, got[from:min(at+200, len(got))], want[from:min(at+200, len(want))])
 	}
 }

@@ -189,8 +189,8 @@ func TestAPreviewOfStopsRefusesBadRequests(t *testing.T) {
 	for req, want := range map[*sluicev1.PreviewStopsRequest]string{
 		{}:           "names 0",
 		{Hold: true}: "names 0",
-		{FenceNode: "n01", CancelJobs: []string{"1"}}:       "names 2",
-		{FenceNode: "n01"}:                                  "still responding",
+		{FenceNode: "n01", CancelJobs: []string{"1"}}: "names 2",
+		{FenceNode: "n01"}: "still responding",
 		{CancelJobs: slices.Repeat([]string{"job-8"}, 101)}: "at most 100 jobs by name",
 		drainWithin(0, "n09"):                               "there is no node",
 		drainWithin(-time.Second, "n01"):                    "between 0 and a year",

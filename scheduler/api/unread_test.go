@@ -23,3 +23,10 @@ func TestWhatCannotBeReadIsSaidInWords(t *testing.T) {
 		}
 	}
 }
+
+func TestANumberInAQueryMayHaveLeadingZeros(t *testing.T) {
+	code, body, _ := serve(t).do("GET", "/api/v1/jobs?limit=07", identity.Admin, "")
+	if code != http.StatusOK {
+		t.Errorf("got %d %s, want %d", code, body, http.StatusOK)
+	}
+}

@@ -29,7 +29,8 @@ func TestScriptsStaySmall(t *testing.T) {
 			t.Fatal(err)
 		}
 		var sent counted
-		z, _ := gzip.NewWriterLevel(&sent, gzip.BestCompression) // The server sends scripts at this level.
+		// The server sends scripts at this level.
+		z, _ := gzip.NewWriterLevel(&sent, gzip.BestCompression)
 		_, _ = z.Write(script) // Counting cannot fail.
 		_ = z.Close()
 		most := counted(140_000) // bytes of a script that loads on demand
