@@ -136,3 +136,10 @@ func TestNoAdviceUsesAFormerName(t *testing.T) {
 		}))
 	}
 }
+
+func TestHelpShowsASwitchWithoutAValue(t *testing.T) {
+	t.Parallel()
+	if got, want := outputOf(t, "server", "--help"), "--dynamic-address "; !strings.Contains(got, want) {
+		t.Errorf("got:\n%s\nwant %q in it", got, want)
+	}
+}

@@ -64,13 +64,24 @@ func splitFlags(cmd *cobra.Command) (own, shared *pflag.FlagSet) {
 			case slices.Contains(sharedFlags, f.Name) && cmd.LocalNonPersistentFlags().Lookup(f.Name) == nil:
 				spaced := *f // A list of formats needs blanks, at which it can be wrapped.
 				spaced.Usage = strings.ReplaceAll(f.Usage, "|", ", ")
-				shared.AddFlag(&spaced)
+				shared.AddFlag(withPlainSwitch(&spaced))
 			default:
-				own.AddFlag(f)
+				own.AddFlag(withPlainSwitch(f))
 			}
 		})
 	}
 	return own, shared
+}
+
+// withPlainSwitch hides from pflag that a flag is a switch. It would add "[=true|false]" to each, and leave little room
+// for the descriptions.
+func withPlainSwitch(f *pflag.Flag) *pflag.Flag {
+	if f.Value.Type() != "bool" {
+		return f
+	}
+	plain := *f
+	plain.Value = struct{ pflag.Value }{f.Value}
+	return &plain
 }
 
 func usageLines(cmd *cobra.Command) string {
