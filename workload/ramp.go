@@ -79,7 +79,14 @@ func Ramps(limit int64, loads []Load) []Ramp {
 }
 
 // startsAlone reports whether the node's largest device needs a minute of its own.
-func (l Load) startsAlone(limit int64) bool { return l.Largest.AtMeter(l.PUE) > limit*2/5 }
+func (l Load) startsAlone(limit int64) bool { return needsOwnMinute(limit, l.Largest.AtMeter(l.PUE)) }
+
+func needsOwnMinute(limit, step int64) bool { return step > limit*2/5 }
+
+// FitsAlone reports whether a step gets a minute of its own, and leaves room in it for some other watts.
+func FitsAlone(limit, step, others int64) bool {
+	return needsOwnMinute(limit, step) && step+others <= limit*9/10
+}
 
 // rampSteps returns each node's step, in whole devices. The nodes share a second's worth of the limit. Beside a
 // device that starts alone their turns lie minutes apart, so they share a quarter of the limit.

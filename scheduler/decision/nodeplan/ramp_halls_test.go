@@ -22,11 +22,11 @@ func TestAHallsRampPacesOnlyItsOwnNodes(t *testing.T) {
 func TestAMinersStartUsesUpTheRampForAWhile(t *testing.T) {
 	v := busyNodes(t)
 	v.Policy.Site("north").Power.Ramp = 200
-	gauge := rampStates(v, "north", v.At)[0]
-	expect.Equal(t, "a waiting miner's step", gauge.step, 200)
+	gauge := rampStates(v, "north", v.At, v.At)[0]
+	expect.Equal(t, "a waiting miner's step", gauge.steps, []int64{200})
 	expect.Equal(t, "free before it starts", gauge.free, 0)
 	d := v.Devices.Ref("n1/0")
 	d.Use, d.Since = d.Assigned, v.At
 	_, gap := workload.RampGap(200, 200)
-	expect.Equal(t, "free after it has started", rampStates(v, "north", v.At)[0].free, v.At+gap)
+	expect.Equal(t, "free after it has started", rampStates(v, "north", v.At, v.At)[0].free, v.At+gap)
 }

@@ -19,8 +19,9 @@ const restAhead = time.Minute
 // rampState is one ramp of the policy with the state of the miners under it.
 type rampState struct {
 	config.Ramp
-	step int64            // step is the largest step of a node, in watts at the meter.
-	free workload.Instant // The ramp has absorbed the miners' last step by then.
+	steps []int64          // These are the steps of the nodes that mine, in watts at the meter.
+	jobs  int64            // The jobs that have started within the last minute add so many watts.
+	free  workload.Instant // The ramp has absorbed the miners' last step by then.
 }
 
 // Turns says which of a site's waiting gangs start now, and until when its miners rest. It reports false if the
@@ -31,7 +32,7 @@ func Turns(v *state.View, site workload.SiteName, now, late workload.Instant) (s
 		return state.RampStarts{}, false
 	}
 	given := state.RampStarts{Site: site, Paid: line.Paid}
-	gauges := rampStates(v, site, line.Since+late)
+	gauges := rampStates(v, site, now, line.Since+late)
 	for _, id := range line.Waiting {
 		a, waits := v.InRampQueue(id)
 		if !waits {
@@ -54,10 +55,22 @@ func Turns(v *state.View, site workload.SiteName, now, late workload.Instant) (s
 		given.Start, given.Paid = append(given.Start, id), max(given.Paid, max(turn, now-late)+lasts)
 	}
 	for _, g := range gauges {
-		before, _ := workload.RampGap(g.Limit, g.step)
-		given.Rest = max(given.Rest, given.Paid+before)
+		given.Rest = max(given.Rest, given.Paid+g.restAfterJobs(len(gauges) == 1))
 	}
 	return given, true
+}
+
+// restAfterJobs returns how long the miners must rest once the ramp has allowed for the jobs. Under a site's only ramp, a large
+// step shares its minute with no other miner, and needs no rest if the jobs leave it room. Else one small job a minute would keep
+// all ASICs from starting.
+func (g rampState) restAfterJobs(onlyRamp bool) (rest workload.Instant) {
+	for _, step := range g.steps {
+		if !onlyRamp || !workload.FitsAlone(g.Limit, step, g.jobs) {
+			before, _ := workload.RampGap(g.Limit, step)
+			rest = max(rest, before)
+		}
+	}
+	return rest
 }
 
 func (g rampState) rise(v *state.View, a state.Attempt) (watts int64) {
@@ -71,27 +84,37 @@ func (g rampState) rise(v *state.View, a state.Attempt) (watts int64) {
 
 // rampStates lists the ramps of a site. Miners were ordered to rest by the instant told. A miner that began later
 // only resumed its earlier draw, and must not keep gangs waiting.
-func rampStates(v *state.View, site workload.SiteName, told workload.Instant) []rampState {
+func rampStates(v *state.View, site workload.SiteName, now, told workload.Instant) []rampState {
 	var gauges []rampState
 	for _, r := range v.Policy.Site(site).Ramps(site) {
 		gauges = append(gauges, rampState{Ramp: r})
 	}
-	for node, t := range RampsOf(v, site) { // Order does not matter for maxima.
+	for node, t := range RampsOf(v, site) { // Order does not matter for maxima and sums.
 		step := t.step()
 		for _, id := range v.Nodes.At(node).Devices {
 			d := v.Devices.Ref(id)
-			for i := 0; i < len(gauges) && d.Assigned.Kind == workload.Mining; i++ {
-				if g := &gauges[i]; g.Covers(d.Hall, d.Rack) {
-					g.step = max(g.step, step)
-					if d.Settled() {
-						_, after := workload.RampGap(g.Limit, step)
-						g.free = max(g.free, min(d.Since, told)+after)
-					}
+			for i := range gauges {
+				switch g := &gauges[i]; {
+				case !g.Covers(d.Hall, d.Rack):
+				case d.Assigned.Kind == workload.Mining:
+					g.addMiner(d, step, told)
+				case d.Assigned.Kind == workload.Training && (!d.Settled() || now < d.Since+workload.IsolatedGap):
+					g.jobs += v.OrderedWatts(d)
 				}
 			}
 		}
 	}
 	return gauges
+}
+
+func (g *rampState) addMiner(d *state.Device, step int64, told workload.Instant) {
+	if !slices.Contains(g.steps, step) {
+		g.steps = append(g.steps, step)
+	}
+	if d.Settled() {
+		_, after := workload.RampGap(g.Limit, step)
+		g.free = max(g.free, min(d.Since, told)+after)
+	}
 }
 
 // RestsUntil returns the instant before which a node's miners skip their slots, or 0 if they share no ramp with

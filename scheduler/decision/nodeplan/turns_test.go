@@ -93,8 +93,40 @@ func TestMinersRestUntilTheRampHasRoomAfterTheLastGang(t *testing.T) {
 	gang := []workload.AttemptID{{Job: 1, Attempt: 1}}
 	v.Lines = map[workload.SiteName]state.RampQueue{"north": {Waiting: gang, Paid: v.At}}
 	before, after := workload.RampGap(1000, 600)
-	miners, _ := workload.RampGap(1000, rampStates(v, "north", 0)[0].step)
+	miners, _ := workload.RampGap(1000, rampStates(v, "north", v.At, 0)[0].steps[0])
 	paid := v.At + before + after
 	got, _ := Turns(v, "north", v.At+before, 0)
 	expect.Equal(t, "at the gang's turn", got, state.RampStarts{Site: "north", Start: gang, Paid: paid, Rest: paid + miners})
+}
+
+// The ramp is 5 kW a minute, of which a tenth is a reserve.
+func TestALargeStepRestsOnlyIfJobsHaveUsedItsRoom(t *testing.T) {
+	large, _ := workload.RampGap(5000, 3000)
+	small, _ := workload.RampGap(5000, 2000)
+	for name, c := range map[string]struct {
+		steps    []int64
+		jobs     int64
+		onlyRamp bool
+		want     workload.Instant
+	}{
+		"the jobs leave room":      {[]int64{3000}, 1500, true, 0},
+		"they do not":              {[]int64{3000}, 1501, true, large},
+		"under one of two ramps":   {[]int64{3000}, 300, false, large},
+		"a step that is not alone": {[]int64{3000, 2000}, 300, true, small},
+	} {
+		g := rampState{Ramp: config.Ramp{Limit: 5000}, steps: c.steps, jobs: c.jobs}
+		expect.Equal(t, name, g.restAfterJobs(c.onlyRamp), c.want)
+	}
+}
+
+func TestAJobCountsAgainstTheRampForAMinute(t *testing.T) {
+	v := busyNodes(t)
+	v.Policy.Site("north").Power.Ramp = 1000
+	for _, id := range v.Jobs.At(1).Attempts[0].Devices {
+		d := v.Devices.Ref(id)
+		d.Use, d.Since = d.Assigned, v.At
+	}
+	jobsAt := func(now workload.Instant) int64 { return rampStates(v, "north", now, now)[0].jobs }
+	expect.Equal(t, "watts within the minute", jobsAt(v.At+workload.IsolatedGap-1), 600)
+	expect.Equal(t, "watts after it", jobsAt(v.At+workload.IsolatedGap), 0)
 }
