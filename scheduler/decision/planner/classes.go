@@ -46,6 +46,8 @@ type classKey struct {
 	powerLimit workload.BoardWatts
 	// powerRange is the lower bound of the power limits that its GPUs take.
 	powerRange workload.PowerRange
+	// riseStep tells devices apart whose work adds clearly more or less to their nodes' own draw; see node_draw.go.
+	riseStep workload.BoardWatts
 	// figures tells devices apart that mine at other rates or draws; see optionsKey.
 	figures string
 	// awake is whether they work on though they are told to rest, and fails how they
@@ -80,6 +82,7 @@ func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *me
 	}
 	k.nodeSize = menus.sizes.of(s.View, d)
 	k.owner = d.Owner()
+	k.riseStep = (d.NodeDraw.Busy - d.NodeDraw.Idle) / riseStepWatts
 	k.powerLimit = s.Policy.Profile(d.Model).PowerLimitOf(&d.Device)
 	if d.Kind == workload.GPU {
 		k.powerRange = workload.PowerRange{Fixed: d.PowerRange.Fixed, Min: d.PowerRange.Min}

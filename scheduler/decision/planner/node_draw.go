@@ -10,7 +10,11 @@ import (
 
 // A node's own draw enters the decision in two parts. The idle part is undecided: it comes off the caps. The
 // rise is added to every kind of work, so that work must fit it and pay for it. A class takes the highest
-// rise of its devices. Thus nodes with different figures stay in one class, and a gang can span them.
+// rise of its devices.
+
+// riseStepWatts bounds by how much the rises of a class's devices differ. Like nodes then share few classes, although no two
+// of their meters agree.
+const riseStepWatts = 25
 
 // nodeIdle returns a device's share of what its node draws under any plan.
 func (b *base) nodeIdle(d *state.Device) int64 {

@@ -105,3 +105,19 @@ func TestADeviceOutsideTheDecisionBearsItsNodesRiseWhileItWorks(t *testing.T) {
 		expect.Equal(t, name, w.composed().energy.fixedWatts("north"), c.want+4*(20+10))
 	}
 }
+
+// The cap leaves 720 W beside the resting GPUs: four miners on n1, or two on n2.
+func TestANodeDoesNotCountWithTheRiseOfAHungrierOne(t *testing.T) {
+	w := newWorld(t, cappedAt("1320W"))
+	w.server("n1", 0, 0)
+	w.server("n2", 0, 130)
+	w.run()
+	w.wantUses(map[string]int{"KAS": 4, "parked": 4})
+}
+
+func TestNodesWithLikeRisesShareAClass(t *testing.T) {
+	w := newWorld(t)
+	w.server("n1", 40, 90)
+	w.server("n2", 60, 134)
+	expect.Equal(t, "classes", len(w.composed().inventory.classes), 1)
+}
