@@ -164,8 +164,8 @@ type terms struct {
 	minRank  int64
 	ageless  bool
 	replicas map[workload.JobID]bool
-	// pilot is an unmeasured ASIC whose class must have one miner; see pilot.go.
-	pilot workload.DeviceID
+	// pilot is the device that gets room for its trial; see pilot.go.
+	pilot pilot
 	// movable lets any job take the replicas that could relocate; see relocation.go.
 	movable bool
 	// firstRests holds the watts that caps leave for devices which an earlier solve has parked; see first_rest.go.

@@ -6,40 +6,52 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A trial earns nothing that is known, so older miners that fill a cap would keep a new model of ASIC unmeasured for
-// ever. One of its devices, the pilot, therefore gets the power of the miners that earn least.
+// A trial earns nothing that is known, so miners that fill a cap or a ceiling would keep a new model or coin unmeasured for
+// ever. One device, the pilot, therefore gets the place of the miners that earn least.
 
-// makeRoomForPilot measures one ASIC at the cost of other miners, but of no job or target.
+// pilot is a device whose class must have one miner. A GPU's must mine the coin, as its other coins may be measured.
+type pilot struct {
+	device workload.DeviceID
+	coin   workload.CoinName
+}
+
+// makeRoomForPilot measures one device at the cost of other miners, but of no job or target.
 func (r *Round) makeRoomForPilot(solver solver) *Round {
 	t := solver.first.terms
 	if t.later || t.movable {
 		return r
 	}
 	t.pilot = r.findPilot()
-	if t.pilot == "" {
+	if t.pilot.device == "" {
 		return r
 	}
 	result := solver.restart(r, t)
 	return r.choose(result, forMoney, result.placesJobsOf(r) && r.placesJobsOf(result))
 }
 
-// findPilot returns an ASIC of an unmeasured model that a lasting cap keeps from its trial. A running trial goes first.
-func (r *Round) findPilot() (pilot workload.DeviceID) {
+// findPilot returns a device that a lasting cap or a target keeps from its trial. A running trial goes first.
+func (r *Round) findPilot() (found pilot) {
 	b := r.Board
 	for k, cell := range b.mining.cells {
 		c := &b.inventory.classes[cell.class]
-		if c.kind != workload.ASIC || !measures(c, cell.option) || cell.banned || cell.option.ID == c.key.fails {
+		if !measures(c, cell.option) || cell.banned || cell.option.ID == c.key.fails {
 			continue
 		}
 		rationed := b.pricesPower(c.site) || b.sites.byName[c.site].by != ""
-		if rationed || r.minesModel(c.key.model) || r.whyNotMeasured(cell.class, k).Code != workload.CodeCap {
+		if rationed || r.triesModel(c) || !r.hasDeviceWithoutJob(cell.class) {
 			continue
 		}
-		if pilot == "" || b.Problem.Mining[k].Current > 0 {
-			pilot = b.inventory.devices[c.devices[0]]
+		if why := r.whyNotMeasured(cell.class, k).Code; why != workload.CodeCap && why != workload.CodeTarget {
+			continue
+		}
+		if found.device == "" || b.Problem.Mining[k].Current > 0 {
+			found = pilot{device: b.inventory.devices[c.devices[0]]}
+			if c.kind == workload.GPU {
+				found.coin = cell.option.Coin
+			}
 		}
 	}
-	return pilot
+	return found
 }
 
 // pricesPower reports whether a site's draw may cost it more than the energy.
@@ -49,23 +61,33 @@ func (b *Board) pricesPower(name workload.SiteName) bool {
 	return charged || rationed || b.sites.byName[name].offer.name != ""
 }
 
-func (r *Round) minesModel(model workload.ModelName) bool {
+// triesModel reports whether the plan measures the model of a class. An ASIC is measured by whatever it mines.
+func (r *Round) triesModel(c *class) bool {
 	b := r.Board
-	for k, cell := range r.Result.Plan.Cells {
-		if cell.Keep+cell.Enter > 0 && b.inventory.classes[b.mining.cells[k].class].key.model == model {
+	for k, planned := range r.Result.Plan.Cells {
+		cell := &b.mining.cells[k]
+		if planned.Keep+planned.Enter > 0 && b.inventory.classes[cell.class].key.model == c.key.model && (cell.option.Trial || c.kind == workload.ASIC) {
 			return true
 		}
 	}
 	return false
 }
 
+func (r *Round) hasDeviceWithoutJob(ci int) bool {
+	return r.jobDevices[ci] < r.Board.Problem.Classes[ci].Devices
+}
+
 // addPilot adds the pilot's row, which yields to all others.
 func (rb *rowBuilder) addPilot() {
-	i, inside := rb.inventory.place(rb.terms.pilot)
+	i, inside := rb.inventory.place(rb.terms.pilot.device)
 	if !inside {
 		return
 	}
 	row := decide.Row{Kind: decide.RowAmount, Sense: decide.AtLeast, Limit: 1, Part: decide.PartMining, Measure: decide.MeasureDevices}
+	if coin := rb.terms.pilot.coin; coin != "" {
+		row.Part = decide.PartCoin
+		row.Coin = enlist(&rb.coins, coin)
+	}
 	row.Classes = []int{rb.inventory.units[i].class}
 	for _, other := range rb.problem.Rows {
 		row.Tier = max(row.Tier, other.Tier+1)

@@ -39,3 +39,20 @@ func TestOneASICOfANewModelIsMeasuredUnderAFullCap(t *testing.T) {
 		expect.Equal(t, name, len(minersAfter(time.Hour)), c.want)
 	}
 }
+
+// Two g1 fill the cap or the ceiling.
+func TestOneGPUOfANewModelIsMeasuredAtTheCostOfAnotherMiner(t *testing.T) {
+	for _, rule := range []string{northHaving("power: {cap: 800W}"), targetHaving("use: mining, measure: devices, max: 2 GPUs")} {
+		w := newWorld(t, realMiners, rule)
+		w.node("old", "north", "g1", 4)
+		w.run()
+		w.pass(time.Hour)
+		w.realNode("new", "g9", "", 2)
+		w.run()
+		w.run()
+		got := []workload.Code{w.s.Devices.At("new/0").Reason.Code, w.s.Devices.At("new/1").Reason.Code}
+		if (got[0] == workload.CodeMeasuring) == (got[1] == workload.CodeMeasuring) {
+			t.Errorf("%s: got the reasons %v, want one GPU on trial", rule, got)
+		}
+	}
+}
