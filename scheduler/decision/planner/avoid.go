@@ -57,6 +57,11 @@ func (ob *offerBuilder) avoidanceOf(j *state.Job, local []workload.NodeID, bound
 			}
 		}
 		switch {
+		case len(s.open) > 0 && len(failed) == 0: // It may preempt wherever it could if nothing were shunned.
+			for ci, c := range ob.inventory.classes {
+				s.open[ci] = !c.shunned()
+			}
+			return s
 		case len(s.open) > 0:
 			s.nodes = off
 			return s

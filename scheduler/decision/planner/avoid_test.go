@@ -116,3 +116,14 @@ func TestHeatNeitherHoldsUpAGangNorStopsIt(t *testing.T) {
 		expect.Equal(t, "attempts once another GPU is hot", len(w.s.Jobs.At(id).Attempts), 1)
 	}
 }
+
+// The free g2 needs 500 W, and the cap has them only without the running job.
+func TestANewJobThatShunsASlowGPUStillPreempts(t *testing.T) {
+	w := worldOfG1(t, 2, northHaving("power: {cap: 700W}"))
+	w.judge("n1/1", overheats)
+	w.startNow(1, "1", savesOften)
+	w.node("n2", "north", "g2", 1)
+	rich := w.submit("rich", 1, "9")
+	b := w.composed()
+	expect.Equal(t, "offers of the new job", len(b.narrowestOffers(b.offering.jobAt[rich])), 2)
+}

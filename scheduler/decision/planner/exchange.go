@@ -56,7 +56,7 @@ func (xb *exchangeBuilder) build() exchanges {
 	var out exchanges
 	for i := range xb.queue.kins {
 		k := &xb.queue.kins[i]
-		if k.key.bound == "" && k.key.request.IsZero() || k.asked == 0 {
+		if k.asked == 0 || k.key.request.IsZero() && !xb.isBound(k) {
 			continue
 		}
 		if len(out) == maxExchanges {
@@ -76,6 +76,12 @@ func (xb *exchangeBuilder) build() exchanges {
 		}
 	}
 	return out
+}
+
+// isBound reports whether a kind's head may use only some nodes. Old agents and full disks bind jobs without showing in their kind.
+func (xb *exchangeBuilder) isBound(k *kin) bool {
+	_, bound := xb.localTo(k.members[0].entry.job)
+	return bound
 }
 
 func (xb *exchangeBuilder) exchangeFor(k *kin, earlier exchanges) (exchange, bool) {

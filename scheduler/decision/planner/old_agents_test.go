@@ -44,3 +44,11 @@ func TestAnOldAgentOfASICsBindsNoJob(t *testing.T) {
 	j.Spec.Run.Setup = "true"
 	expect.Equal(t, "nodes that are too old", len(w.composed().tooOldFor(&j)), 0)
 }
+
+func TestAJobThatOnlyNewAgentsCanRunPreemptsThere(t *testing.T) {
+	w := worldOfG1(t, 1)
+	cheap := w.startNow(1, "1", savesOften)
+	w.oldNode(state.Version10, 1)
+	w.startNow(1, "9", func(s *workload.Spec) { s.Run.Setup = "true" })
+	expect.Equal(t, "causes", w.causes(cheap), []state.StopCause{state.StopRank})
+}
