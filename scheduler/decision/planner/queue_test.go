@@ -643,3 +643,13 @@ func TestAQueuedJobHearsOfTenantsThatHaveUsedLess(t *testing.T) {
 	ahead, _ := why.Value(workload.FigTenantsAhead)
 	expect.Equal(t, "tenants ahead", ahead, 1)
 }
+
+// A round asks about three jobs of a kind that has one GPU.
+func TestAPreemptedJobDeepInTheQueueGetsANewReason(t *testing.T) {
+	w := worldOfG1(t, 1)
+	w.submitSingles(6, "1")
+	w.run()
+	w.patchJob(6, func(j *state.Job) { j.Reason = preemptedBy() })
+	w.run()
+	w.wantJob(6, workload.Queued, workload.CodeQueue)
+}

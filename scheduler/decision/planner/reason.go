@@ -105,6 +105,9 @@ func (r *Round) whyMiningInsteadOf(k reasonKey, other decide.Use, otherNet workl
 	if why, ok := r.whyNeededForFloor(k.class, -more, figures...); ok {
 		return why
 	}
+	if row := r.targetNeeding(k.use.Index); row != decide.None && other.Kind == decide.UseParked && !k.dwell {
+		return workload.Why(workload.CodeTarget, append(figures, workload.FigTarget.Of(b.rows[row].name))...)
+	}
 	if site := b.inventory.classes[k.class].site; k.dwell && b.sites.byName[site].minesOn {
 		return workload.Why(workload.CodeDwell, append(figures, noEnergyPrice(site).Figures...)...)
 	}

@@ -196,3 +196,20 @@ func (b *Board) countJobDevices(offers []int) []int64 {
 	}
 	return devices
 }
+
+// targetNeeding returns the row of a target that the plan would miss without one miner of a cell, or decide.None. The last
+// miner overshoots the bound, so such a row may have no price.
+func (r *Round) targetNeeding(cell int) int {
+	b := r.Board
+	one := decide.Plan{Cells: make([]decide.CellPlan, cell+1)}
+	one.Cells[cell].Keep = 1
+	for i, row := range b.Problem.Rows {
+		if b.rows[i].kind != config.KindTarget || row.Kind != decide.RowAmount || row.Sense != decide.AtLeast {
+			continue
+		}
+		if own := b.amountOf(row, one); own > 0 && r.workFor(i)-own < row.Limit {
+			return i
+		}
+	}
+	return decide.None
+}

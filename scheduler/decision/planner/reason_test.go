@@ -202,3 +202,16 @@ func TestACeilingWithRoomForPartOfAMinerIsTheReason(t *testing.T) {
 	}
 	w.wantReason("parked", workload.CodeTarget)
 }
+
+// Two miners of 200 W keep the target with room to spare, so the solver need not put a price on it.
+func TestAMinerThatATargetNeedsNamesIt(t *testing.T) {
+	w := worldOfG1(t, 4, price("0.3"), targetHaving("use: mining, measure: power, min: 260W"))
+	w.run()
+	w.pass(time.Hour)
+	w.decide()
+	r := w.round
+	r.Result.Binding, r.Result.Targets[0].Code = nil, decide.TargetNotBinding
+	miner := slices.IndexFunc(r.Placed.Uses, func(u decide.Use) bool { return u.Kind == decide.UseMining })
+	why := r.reason(r.keyOf(miner, r.Board.inventory.states[miner], r.Placed.Uses[miner]))
+	expect.Equal(t, "reason", why.Text(workload.FigTarget), "t")
+}

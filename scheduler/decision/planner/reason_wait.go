@@ -152,7 +152,7 @@ func (r *Round) addWaits(p *state.Plan) {
 	b.queue.addUnasked(p)
 }
 
-// addUnasked records that the new jobs which a round leaves out wait for their turn. A long queue would flood the log.
+// addUnasked records that the new and requeued jobs which a round leaves out wait for their turn. A long queue would flood the log.
 func (q *queue) addUnasked(p *state.Plan) {
 	length := 0
 	for i := range q.kins {
@@ -163,7 +163,7 @@ func (q *queue) addUnasked(p *state.Plan) {
 	}
 	for _, k := range q.kins {
 		for _, m := range k.members[k.asked:] {
-			if q.View.Jobs.Ref(m.id).Reason.Code == workload.CodeNew {
+			if code := m.entry.job.Reason.Code; code != workload.CodeQueue && !answered(code) {
 				p.Waits = append(p.Waits, state.Wait{Job: m.id, Reason: workload.Why(workload.CodeQueue)})
 			}
 		}
