@@ -2,6 +2,7 @@ package planner
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
@@ -230,9 +231,11 @@ func (b *Board) growing(row decide.Row, plan decide.Plan) []bool {
 	for k, m := range p.Mining {
 		open[m.Class] = open[m.Class] || left[m.Class] > 0 && !m.Banned && b.countsCell(row, k)
 	}
+	lowest := b.lowestPay(row, plan)
 	for f, o := range p.Offers {
 		for _, s := range b.offering.offers[f].segments() {
-			if open[s.class] || left[s.class] == 0 || !b.countsOffer(row, f) {
+			paysMore := lowest != nil && o.Revenue()/o.Width > lowest[s.class]
+			if open[s.class] || left[s.class] == 0 && !paysMore || !b.countsOffer(row, f) {
 				continue
 			}
 			runs := plan.Jobs[o.Job]
@@ -240,6 +243,25 @@ func (b *Board) growing(row decide.Row, plan decide.Plan) []bool {
 		}
 	}
 	return open
+}
+
+// lowestPay returns the least that a plan's jobs pay for one device of each class. A row of revenue also grows if a
+// better paying job takes such a device. The result is nil for other rows.
+func (b *Board) lowestPay(row decide.Row, plan decide.Plan) []int64 {
+	if row.Measure != decide.MeasureRevenue {
+		return nil
+	}
+	lowest := slices.Repeat([]int64{math.MaxInt64}, len(b.Problem.Classes))
+	for _, f := range plan.Jobs {
+		if f == decide.None {
+			continue
+		}
+		o := &b.Problem.Offers[f]
+		for _, s := range b.Problem.SegmentsOf(f) {
+			lowest[s.Class] = min(lowest[s.Class], o.Revenue()/o.Width)
+		}
+	}
+	return lowest
 }
 
 // uncounted returns the devices of each class that do no work which a row counts.

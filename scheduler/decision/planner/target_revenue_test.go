@@ -3,6 +3,7 @@ package planner
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
@@ -67,4 +68,17 @@ func TestAMachineFeeIsInThePlansMoneyButInNoDevicesValue(t *testing.T) {
 	}
 	expect.Equal(t, "the objective", values["objective at 7200"], values["objective at 0"])
 	expect.Equal(t, "whether the fee adds about 10 USD/h", (values["revenue at 7200"]-values["revenue at 0"]+5e5)/1e6, 10)
+}
+
+func TestAShareOfRevenueGrowsByABetterPayingJob(t *testing.T) {
+	for bid, want := range map[string]workload.Phase{"0.04": workload.Queued, "0.02": workload.Active} {
+		w := worldOfG1(t, 1, tenant("lab", 1, 0))
+		w.node("n2", "north", "a1", 1)
+		covered := w.startNow(1, "0.02", of("lab"))
+		w.submit("other", 1, bid)
+		w.pass(time.Hour)
+		w.set(targetHaving("use: training, measure: revenue, of: active, min: 40%"))
+		w.run()
+		w.wantPhase(want, covered)
+	}
 }
