@@ -42,3 +42,17 @@ func TestAGuaranteedJobTakesThePowerOfAnASIC(t *testing.T) {
 	w.run()
 	w.wantUses(map[string]int{"job 1": 1, "parked": 1})
 }
+
+// At a width of two, the job would hand its cover to the waiting one, which would preempt it.
+func TestAPreemptedJobResumesWithinAGuaranteeThatAnotherWouldInherit(t *testing.T) {
+	for heirs, want := range map[int]int{0: 2, 1: 1} {
+		w := worldOfG1(t, 2, tenant("lab", 1, 1))
+		id := w.startNow(1, "5", of("lab"), stretching(1, 2))
+		w.set(curtail("100W"))
+		w.run()
+		w.submitSingles(heirs, "1", of("lab"))
+		w.set(curtail("9kW"))
+		w.run()
+		expect.Equal(t, "width", len(w.current(id).Devices), want)
+	}
+}

@@ -379,3 +379,25 @@ func TestAMachineInSomebodyElsesSleepLeavesItsPartOfThePeakToOthers(t *testing.T
 	w.run()
 	expect.Equal(t, "at most two mine after the wake", w.uses()["KAS"] <= 2, true)
 }
+
+// The job draws 200 W, and so seems to exceed its own peak by 100 W. Their charge is spread over the month's last minutes.
+func TestTheDriftOfADemandChargeStopsNoJobThatHasJustResumed(t *testing.T) {
+	for resumed, want := range map[bool]workload.Phase{false: workload.Queued, true: workload.Active} {
+		w := newBilledWorld(t, peakDoc("0.5"))
+		w.node("n1", "north", "g1", 1)
+		id := w.startNow(1, "0.06", savesOften)
+		w.measureJob(id, 200)
+		_, monthEnd := w.s.Effective().Month(w.at)
+		w.pass(monthEnd.Sub(w.at) - 80*time.Minute)
+		if resumed {
+			w.do(state.Command{Cancel: &state.JobCancelled{Job: w.startNow(1, "9")}})
+			w.obey()
+			w.run()
+			w.wantPhase(workload.Active, id)
+			w.measureJob(id, 200)
+		}
+		w.pass(55 * time.Minute)
+		w.run()
+		w.wantPhase(want, id)
+	}
+}

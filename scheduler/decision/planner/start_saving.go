@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// savingRule has a preempted job wait for the stronger jobs that still save or are about to retry, unless there is room for
-// all. It would otherwise take their next GPUs, and be preempted again seconds later.
+// savingRule has a preempted job wait for the stronger jobs that still save, are about to retry, or can preempt a job once it
+// has started, unless there is room for all. It would otherwise take their next GPUs, and be preempted again seconds later.
 var savingRule = startRule{
 	rank:   9,
 	allows: func(f *startFilter, c candidate) bool { return c.waits || f.savingAhead(c) == nil },
@@ -38,7 +38,9 @@ func (b *base) retriesSoon(j *state.Job) bool {
 // savingJobs holds the preempted or failed jobs that are about to ask for devices again.
 type savingJobs struct {
 	jobs []*state.Job
-	free []int // free counts each class's devices without a job.
+	// blocked holds the queued jobs that outrank a job which is protected only while it starts.
+	blocked []*state.Job
+	free    []int // free counts each class's devices without a job.
 	// covered holds those that will fit into the rest of their tenant's guarantee.
 	covered map[workload.JobID]bool
 }
@@ -56,12 +58,35 @@ func newSaving(as *excluded, s *inventory, q *queue) (out savingJobs) {
 		}
 	}
 	out.jobs = append(out.jobs, s.retrying...)
-	if out.jobs == nil {
+	out.blocked = q.blockedByStarts()
+	if out.jobs == nil && out.blocked == nil {
 		return out
 	}
 	out.covered = q.coveredOnReturn(out.jobs)
 	out.free = s.freeDevices(as)
 	return out
+}
+
+// blockedByStarts returns the head of each kind that outranks the lowest of the starting jobs.
+func (q *queue) blockedByStarts() (blocked []*state.Job) {
+	var lowest *stopRank
+	for _, e := range q.activeJobs {
+		if !e.runs || e.started != 0 {
+			continue
+		}
+		if rank := q.runningRank(e); lowest == nil || rank.compare(*lowest) < 0 {
+			lowest = &rank
+		}
+	}
+	if lowest == nil {
+		return nil
+	}
+	for _, k := range q.kins {
+		if head := k.members[0]; k.asked > 0 && q.waitingRank(head.entry, q.owed[head.id]).outranks(*lowest) {
+			blocked = append(blocked, head.entry.job)
+		}
+	}
+	return blocked
 }
 
 // coveredOnReturn returns those of some saving jobs that their tenants' guarantees will cover once they queue again.
@@ -88,33 +113,40 @@ func (q *queue) coveredOnReturn(saving []*state.Job) map[workload.JobID]bool {
 
 // savingAhead returns a stronger job that will need the candidate's devices, or nil.
 func (f *startFilter) savingAhead(c candidate) *state.Job {
-	if f.saving.jobs == nil || f.dwell.queue.owed[c.job.ID] {
-		return nil
-	}
 	last, _ := c.job.Current()
-	if !last.Preempted {
+	if f.saving.free == nil || !last.Preempted || f.queue.owed[c.job.ID] {
 		return nil
 	}
-	// A target or a promise to the grid may leave room for only one job, whatever is free. In a large cluster some job
-	// is always about to return, so that counts only shortly after a stop.
-	isScarce := f.Policy.Count(config.KindTarget)+len(f.calls.bySite) > 0 && f.Now < last.Ended.Add(maxRetryWait)
+	// In a large cluster some job is always about to start or return, so the wider cautions last only shortly after a stop.
+	rivals, isScarce := f.saving.jobs, false
+	if f.Now < last.Ended.Add(maxRetryWait) {
+		rivals = slices.Concat(rivals, f.saving.blocked)
+		// A cap, a target or a promise to the grid may leave room for only one job, whatever is free.
+		isScarce = f.Policy.Count(config.KindTarget)+len(f.calls.bySite) > 0 || f.headroom.capped(c.class)
+	}
 	group := f.inventory.groupOf(c.class)
-	room, own := group.sum(f.saving.free)-c.width, f.claimOf(c.job).base()
-	for _, j := range f.saving.jobs {
-		width := narrowest(j.Spec.Gang)
-		claim := f.claimOf(j).base()
-		mayBeMinimum := j.Spec.Replica != nil && f.minimums.extra[c.job.ID] && claim == own
-		isStronger := claim > own || f.saving.covered[j.ID] || mayBeMinimum
-		if isStronger && isScarce {
-			return j
-		}
-		if !isStronger || width > len(group.devices) || !f.inventory.trainsOn(&j.Spec, *group) {
+	room := group.sum(f.saving.free) - c.width
+	for _, j := range rivals {
+		if !f.goesBefore(j, c.job) {
 			continue
 		}
-		room -= width
+		if isScarce {
+			return j
+		}
+		if narrowest(j.Spec.Gang) > len(group.devices) || !f.inventory.trainsOn(&j.Spec, *group) {
+			continue
+		}
+		room -= widest(j.Spec.Gang)
 		if room < 0 {
 			return j
 		}
 	}
 	return nil
+}
+
+// goesBefore reports whether a job that is about to ask for devices could take those of another.
+func (f *startFilter) goesBefore(j, other *state.Job) bool {
+	claim, others := f.claimOf(j).base(), f.claimOf(other).base()
+	mayBeMinimum := j.Spec.Replica != nil && f.minimums.extra[other.ID] && claim == others
+	return j != other && (claim > others || mayBeMinimum || f.saving.covered[j.ID] || f.queue.owed[j.ID])
 }

@@ -22,6 +22,8 @@ type stopTerms struct {
 	successors map[workload.JobID]bool
 	exclusive  bool
 	payback    workload.Instant // It replaces the horizon for lost work, unless it is 0.
+	// leastWidths starts elastic jobs at their narrowest.
+	leastWidths bool
 	// fewestStops puts the number of stops after the targets, and before money.
 	fewestStops bool
 	// opensNewJobs lifts the protection of jobs that start, or are within their dwell.
@@ -147,19 +149,24 @@ func (r *Round) startingIDs() (ids []workload.JobID) {
 	return ids
 }
 
-// causes asks mayStop about a round's new victims, and reports whether it allows all.
+// causes asks mayStop about a round's new victims, and reports whether it allows all. A victim without a cause stays, and
+// so leaves less room under a cap to the lower ranks.
 func (s *stopSearch) causes(r *Round, row *servedRow) (found map[workload.JobID]stop, all bool) {
 	found, all = map[workload.JobID]stop{}, true
 	check := s.check(r, row)
-	for _, id := range r.preempted() {
+	rank := func(id workload.JobID) stopRank { return s.first.queue.runningRank(s.first.entryOf(id)) }
+	victims := r.preempted()
+	slices.SortStableFunc(victims, func(x, y workload.JobID) int { return rank(y).compare(rank(x)) })
+	for _, id := range victims {
 		if _, known := s.allowed[id]; known {
 			continue
 		}
-		stop, allowed := check.mayStop(id)
-		if allowed {
+		if stop, allowed := check.mayStop(id); allowed {
 			found[id] = stop
+		} else {
+			check.keep(id)
+			all = false
 		}
-		all = all && allowed
 	}
 	return found, all
 }
@@ -207,14 +214,29 @@ func (s *stopSearch) serveRanks(pinned *Round) *Round {
 			own := b.waitingRank(b.entryOf(id), b.queue.owed[id])
 			narrow.successors[id] = own.compare(rank) >= 0 && own.payback >= rank.payback && !s.lacksReplicaRank(own, rank)
 		}
-		trial := s.try(narrow, func(e *jobEntry) bool { return rank.outranks(b.queue.runningRank(e)) })
-		starts := trial.startingIDs()
-		if pinned.countStarts(starts) == len(starts) || !s.allowAll(trial, &servedRow{}) {
-			continue
+		if trial := s.serveRank(rank, narrow, pinned); trial != nil {
+			return s.fill(trial)
 		}
-		return s.fill(trial)
 	}
 	return s.serveGuarantees(pinned)
+}
+
+// serveRank returns a round in which the successors of a rank start, or nil. If they would take the room that a victim's
+// guarantee keeps, elastic successors try their least widths.
+func (s *stopSearch) serveRank(rank stopRank, narrow stopTerms, pinned *Round) *Round {
+	b := s.first
+	trial := s.try(narrow, func(e *jobEntry) bool { return rank.outranks(b.queue.runningRank(e)) })
+	starts := trial.startingIDs()
+	isWide := func(id workload.JobID) bool { return len(trial.devicesOf(id)) > narrowest(b.entryOf(id).job.Spec.Gang) }
+	switch {
+	case pinned.countStarts(starts) == len(starts):
+	case s.allowAll(trial, &servedRow{}):
+		return trial
+	case !narrow.leastWidths && slices.ContainsFunc(starts, isWide):
+		narrow.leastWidths = true
+		return s.serveRank(rank, narrow, pinned)
+	}
+	return nil
 }
 
 // lacksReplicaRank reports whether a job must stay out of a needed replica's trial, as it may not stop that replica's unpriced

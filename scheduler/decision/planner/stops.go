@@ -81,6 +81,18 @@ func (c *stopCheck) exceedsLimit(id workload.JobID) (workload.Reason, bool) {
 	return workload.Reason{}, false
 }
 
+// keep adds a victim to the jobs whose power exceedsLimit counts.
+func (c *stopCheck) keep(id workload.JobID) {
+	b := c.Board
+	pos, offered := b.offering.jobAt[id]
+	if !offered {
+		return
+	}
+	for _, s := range b.Problem.SegmentsOf(b.Problem.Jobs[pos].Current) {
+		b.addToZones(c.keptDraw, s.Class, s.WattsMeter-s.Width*b.Problem.Classes[s.Class].IdleWatts)
+	}
+}
+
 // keptDevicesWith counts the devices of a victim, and of the running jobs that its tenant keeps.
 func (c *stopCheck) keptDevicesWith(victim int) (devices int64) {
 	entries := c.Board.offering.entries
@@ -141,8 +153,10 @@ func (c *stopCheck) losesMoney(id workload.JobID) bool {
 	if c.row != nil {
 		return false
 	}
-	if b.pricesPower(b.inventory.classes[b.Problem.Offers[job.Current].Class].site) {
-		return !c.minesForRow(b.offering.entries[pos])
+	if site, e := b.inventory.classes[b.Problem.Offers[job.Current].Class].site, b.offering.entries[pos]; b.pricesPower(site) {
+		// The price of a peak or a quota is a forecast, which drifts with the clock. The grid's offer is a fact.
+		backsOff := b.sites.byName[site].offer.name == "" && !b.terms.later && b.resumedLately(e)
+		return !backsOff && !c.minesForRow(e)
 	}
 	return !c.dwells && !b.outbidsMiners(job.Current, map[int64]int64{})
 }
@@ -221,7 +235,7 @@ func (r *Round) rowServed(stay *Round) (served *servedRow) {
 		gain := stay.shortBeside(t, r) - short
 		switch {
 		case gain <= 0:
-		case b.isPace(n), n.kind == config.KindCalendar && gain <= r.floorDeadband(stay, short == 0):
+		case b.isPace(n), n.isMovingFloor() && gain <= r.floorDeadband(stay, short == 0):
 			served = &servedRow{}
 		case n.kind == config.KindSite, n.pacesJobs():
 			return &servedRow{stop{state.StopLimit, n.whyPreempts()}}
@@ -230,6 +244,11 @@ func (r *Round) rowServed(stay *Round) (served *servedRow) {
 		}
 	}
 	return served
+}
+
+// isMovingFloor reports whether a row asks for watts whose amount follows a meter or a period's pace.
+func (n rowName) isMovingFloor() bool {
+	return n.kind == config.KindCalendar || n.sense == decide.AtLeast && n.goal != nil && n.goal.period != nil && n.goal.draws != nil
 }
 
 // steers reports whether a row may ask for a stop that money would not.

@@ -424,3 +424,36 @@ func TestACapThatStopsAGuaranteeOpensNoOtherProtection(t *testing.T) {
 	w.wantPhase(workload.Queued, covered)
 	expect.Equal(t, "causes", w.causes(replica), nil)
 }
+
+// The cap has room for two jobs and one miner, but not for three jobs. Two miners and no job would come closer to the floor.
+func TestACapStopsNoMoreJobsThanItMustBesideAFloor(t *testing.T) {
+	w := worldOfG1(t, 2)
+	w.node("n2", "north", "g2", 2)
+	onG1 := func(s *workload.Spec) { s.Gang.Models = []workload.ModelName{"g1"} }
+	rich, cheap := w.startNow(1, "3", onG1), w.startNow(1, "2", onG1)
+	w.set("{kind: Calendar, name: heat, site: north, floor: {power: 430W}}", curtail("430W"))
+	w.run()
+	w.wantPhase(workload.Active, rich)
+	expect.Equal(t, "causes of the lower bid", w.causes(cheap), []state.StopCause{state.StopLimit})
+}
+
+// A g1 draws 300 W in a job, or 360 W with the rise of n2. The cap has room for one job.
+func TestAPacedFloorStopsNoJobForAFewWatts(t *testing.T) {
+	w := worldOfG1(t, 1, northHaving("power: {cap: 480W}"))
+	id := w.startNow(1, "2")
+	w.server("n2", 0, 60)
+	w.submit("other", 1, "1")
+	w.pass(time.Hour)
+	w.set(targetHaving("use: training, measure: power, per: day, min: 1kW"))
+	w.run()
+	w.wantPhase(workload.Active, id)
+}
+
+func TestAnElasticJobStartsNarrowBesideAGuaranteeThatWillReturn(t *testing.T) {
+	w := worldOfG1(t, 2, tenant("lab", 1, 1))
+	grown := w.startNow(1, "1", of("lab"), stretching(1, 2), savesOften)
+	rich := w.startNow(1, "5", stretching(1, 2))
+	w.run()
+	w.wantPhase(workload.Active, grown, rich)
+	expect.Equal(t, "causes", w.causes(grown), []state.StopCause{state.StopRank})
+}
