@@ -62,6 +62,8 @@ func (w *world) spawned(p *proc) {
 func (w *world) applied(c state.Command, r state.Result) {
 	if r.Error == "" {
 		w.accepted(c)
+	}
+	if r.Error == "" && !r.Repeat {
 		w.checkRestarts(c)
 	}
 	w.checkOrders(c, r)

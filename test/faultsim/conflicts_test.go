@@ -119,6 +119,53 @@ var conflicts = map[string]func(s scenario, north *site){
 		s.playFor(30 * time.Second) // Its unsaved work grows, and with it the bid that displaces it.
 		s.checkAdvisedBid(1, advised)
 	},
+	"a cap over nodes with different own draws": func(s scenario, north *site) {
+		s.setPower("cap: 990W")
+		s.addLimit(capLimit, 990)
+		for _, m := range s.addNode("n1", north, "", g1.times(3)...).machines {
+			m.device.NodeDraw = workload.NodeDraw{Idle: 20, Busy: 20}
+		}
+		for _, m := range s.addNode("n2", north, "", g1.times(3)...).machines {
+			m.device.NodeDraw = workload.NodeDraw{Idle: 20, Busy: 150}
+		}
+	},
+	"an elastic job against one that has outgrown its guarantee": func(s scenario, north *site) {
+		s.addNode("n1", north, "", g1.times(2)...)
+		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU, borrow: 1 GPU}")
+		s.guarantees["lab"] = 1
+		s.addElastic("lab", payingBid)
+		s.playFor(time.Minute)
+		s.addElastic("default", 5*payingBid)
+	},
+	"a ceiling against the first measurement of an ASIC": func(s scenario, north *site) {
+		north.price = constant(0.02)
+		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.02 USD/kWh}]}")
+		s.writeTarget(&target{targetSort: targetSorts[4], use: "mining", ceiling: true, bound: 20}, "")
+		s.playFor(10 * time.Second)
+		s.addNode("n1", north, "", g2.times(5)...)
+		s.playFor(time.Minute)
+		s.addNode("n2", north, "", a2)
+	},
+	"a share of revenue against guaranteed jobs on all GPUs": func(s scenario, north *site) {
+		s.addNode("n1", north, "", g1.times(2)...)
+		s.addNode("n2", north, "", a1)
+		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU, borrow: 1 GPU}")
+		s.guarantees["lab"], s.quotas["lab"] = 1, 2
+		s.writeTarget(&target{targetSort: targetSorts[3], use: "training", bound: 40}, "")
+		s.addEndless("lab", 1, 2_000)
+		s.addEndless("lab", 1, 2_000)
+		s.addEndless("lab", 2, payingBid)
+	},
+	"a cap against the first measurement of a GPU's better coin": func(s scenario, north *site) {
+		s.coins["RVN"].price = constant(0.1)
+		s.publish("rvn", s.coins["RVN"].unit, time.Hour, s.coins["RVN"].price)
+		s.setPower("cap: 980W")
+		s.addLimit(capLimit, 980)
+		s.playFor(time.Minute)
+		s.addNode("n1", north, "", g3)
+		s.playFor(10 * time.Second)
+		s.addNode("n2", north, "", g2.times(2)...)
+	},
 	"replicas against a target": replicasAgainstATarget,
 	"replicas against a loan": func(s scenario, north *site) {
 		n := s.addNode("n1", north, "", g1.times(2)...)
@@ -167,6 +214,15 @@ func (s scenario) addEndless(tenant workload.TenantName, gpus int, bid workload.
 	spec := trainingJob(gpus, bid)
 	spec.Name, spec.Tenant = endlessPrefix+spec.Name, tenant
 	spec.Value.Currency, spec.Checkpoint.Grace = "USD", 2*gridNotice
+	s.submit(spec)
+}
+
+// addElastic submits an endless job for one or two GPUs.
+func (s scenario) addElastic(tenant workload.TenantName, bid workload.Rate) {
+	s.playFor(10 * time.Second)
+	spec := trainingJob(1, bid)
+	spec.Name, spec.Tenant, spec.Value.Currency = endlessPrefix+spec.Name, tenant, "USD"
+	spec.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2}
 	s.submit(spec)
 }
 

@@ -26,6 +26,9 @@ func describe(c state.Command, r state.Result) string {
 				what += fmt.Sprintf(" %s@%d", seat.Device, seat.Epoch)
 			}
 		}
+		for _, wait := range c.Plan.Waits {
+			what += fmt.Sprintf(" wait %d (%s)", wait.Job, wait.Reason.Code)
+		}
 		what = "plan" + what
 	case c.Events != nil:
 		what = "events"

@@ -137,7 +137,8 @@ func (g goal) gain(m *machine, u use) float64 {
 	}
 	from, to := g.amount(m, present), g.amount(m, u)
 	gain := to.value - from.value
-	if from != to { // One job draws as much as another.
+	ranElsewhere := u.job != nil && len(u.job.Attempts) > 0 // Sluice expects the draw that it had on its last GPUs.
+	if from != to || ranElsewhere {                         // Else one job draws as much as another.
 		gain -= from.margin + to.margin
 	}
 	if g.change != nil {
@@ -259,7 +260,9 @@ func (w *world) netGoal() goal {
 		price := m.n.site.price(w.now) + valueIf(w.under(offerLimit, m.n), offerPay, 0)
 		return deviceRevenue(m, u).plus(meterWatts(m, u).times(-price / 1000))
 	}
-	return goal{name: "the net", amount: net, enough: heldShare * w.turnover(), change: switchCost}
+	g := goal{name: "the net", amount: net, enough: heldShare * w.turnover(), change: switchCost}
+	g.backsOff = len(w.floorGoals()) > 0 // The floor may have restarted the job.
+	return g
 }
 
 // defaultWarmUp is the start that Sluice assumes until it has measured one.

@@ -160,7 +160,7 @@ func (s *planSearch) over() bool { return s.found != nil || s.steps > maxSearchS
 // placeJobs tries each place of the first job with all places of the others. It leaves a better plan standing.
 func (s *planSearch) placeJobs(jobs []*state.Job, gains []float64) {
 	if len(jobs) == 0 {
-		if s.overcommits() {
+		if s.overcommits() || s.takesGuaranteedRoom() {
 			s.steps++
 		} else {
 			s.fill(0, gains)
@@ -182,6 +182,30 @@ func (s *planSearch) placeJobs(jobs []*state.Job, gains []float64) {
 			s.plan[i] = use{}
 		}
 	}
+}
+
+// takesGuaranteedRoom reports whether the plan stops an elastic job that has outgrown its guarantee, and leaves it no room to
+// return within it.
+func (s *planSearch) takesGuaranteedRoom() bool {
+	for i, m := range s.machines {
+		j, w := m.use().job, m.n.w
+		if j == nil || s.plan[i].job == j || narrowest(j.Spec.Gang) == widthOf(j) {
+			continue
+		}
+		room, left := 0, w.guarantees[j.Spec.Tenant]
+		for n, other := range s.machines {
+			switch planned := s.plan[n].job; {
+			case planned == nil && other.mayStart(j):
+				room++
+			case planned != nil && planned.Spec.Tenant == j.Spec.Tenant:
+				left--
+			}
+		}
+		if needs := narrowest(j.Spec.Gang); needs <= left && needs > room {
+			return true
+		}
+	}
+	return false
 }
 
 // placesOf lists the sets of machines that a job may have, with the empty one. A running job does not move, and a
@@ -210,6 +234,9 @@ func (m *machine) mayStart(j *state.Job) bool {
 	onNode := func(id workload.DeviceID) bool { return id.Node() == m.n.id }
 	last, ran := j.Current()
 	if ran && (!onNode(last.Devices[0]) || !onNode(last.Devices[len(last.Devices)-1])) {
+		return false
+	}
+	if last.FailedOn() == m.n.id && m.n.w.wall() < j.NotBefore.Add(state.StrikeTTL) { // It avoids that node for a while.
 		return false
 	}
 	return m.kind == workload.GPU && m.takesJobs() && m.n.canRun(j.Spec)

@@ -63,8 +63,8 @@ func isInput(c state.Command) bool {
 	if c.Data != nil && c.Data.Cache != nil { // A node that has fetched a job's inputs opens a place to it.
 		return true
 	}
-	if c.Scaled != nil && c.Scaled.Start > 0 && c.Scaled.Reason.Code == workload.CodeDemand { // A service's load has risen.
-		return true
+	if s := c.Scaled; s != nil && s.Start > 0 && (s.Reason.Code == workload.CodeDemand || s.Reason.Code == workload.CodeReplaced) {
+		return true // A service's load has risen, or one of its replicas is faulty.
 	}
 	return c.Request != "" || c.Policy != nil || c.Orders != nil || c.Node != nil || c.Devices != nil || c.Silent != nil || c.Lost != nil || c.Readings != nil
 }

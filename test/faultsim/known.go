@@ -18,23 +18,8 @@ type knownFailure struct {
 
 // knownFailures each have a scenario in known_test.go. That fails once Sluice is repaired, and the entry must go.
 var knownFailures = []knownFailure{
-	{"a cap keeps a GPU from measuring its better coin", rulePlan, missesTrialUnderCap},
 	{"a hung canary keeps the place that a replica has left to it", ruleReplaces, hasHungCanary},
 	{"a job stops for a bid that a foreign process keeps from its GPU", ruleStopCause, stopsBesideForeign},
-}
-
-// missesTrialUnderCap accepts a better net from a coin that a capped GPU has never measured. A trial displaces no
-// miner that pays.
-func missesTrialUnderCap(w *world, violation string) bool {
-	for _, m := range w.machines() {
-		for coin := range w.coins { // Any match will do.
-			change := fmt.Sprintf("%s %s [%s] -> %s", m.device.ID, m.use(), m.record().Reason.Code, coin)
-			if m.kind == workload.GPU && w.under(capLimit, m.n) && m.unmeasured(use{coin: coin}) && strings.Contains(violation, change) {
-				return strings.Contains(violation, "beats for the net")
-			}
-		}
-	}
-	return false
 }
 
 // hasHungCanary accepts the time until the stall timeout fails an update for which a replica has made room.

@@ -7,16 +7,6 @@ import (
 
 // knownScenarios set up each known failure. The cluster has the site north, and no node yet.
 var knownScenarios = map[string]func(s scenario, north *site){
-	"a cap keeps a GPU from measuring its better coin": func(s scenario, north *site) {
-		s.coins["RVN"].price = constant(0.1)
-		s.publish("rvn", s.coins["RVN"].unit, time.Hour, s.coins["RVN"].price)
-		s.setPower("cap: 980W")
-		s.addLimit(capLimit, 980)
-		s.playFor(time.Minute)
-		s.addNode("n1", north, "", g3)
-		s.playFor(10 * time.Second)
-		s.addNode("n2", north, "", g2.times(2)...)
-	},
 	"a job stops for a bid that a foreign process keeps from its GPU": func(s scenario, north *site) {
 		m := s.addNode("n1", north, "", g1).machines[0]
 		s.addEndless("default", 1, payingBid)

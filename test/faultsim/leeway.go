@@ -112,6 +112,9 @@ func (s second) hashes(coin workload.CoinName) band {
 			b = b.including(then.warm.rate * (1 + profileError))
 		}
 	}
+	if planned && s.do.Coin == coin {
+		b = b.including(s.m.bestSiblingsRate(coin))
+	}
 	if s.tape[s.at].tunes {
 		b = b.including(b.want * cmp.Or(s.m.tuningPace, 0.86))
 	}
@@ -125,6 +128,18 @@ func (s second) hashes(coin workload.CoinName) band {
 		b = b.including(booked)
 	}
 	return b.pinnedTo(booked).scattered(s.m.rateNoise())
+}
+
+// bestSiblingsRate returns the highest rate that a plan may expect of a model without a profile, and 0 for any other. Such a
+// machine counts with the reading of a sibling until it has its own.
+func (m *machine) bestSiblingsRate(coin workload.CoinName) (rate float64) {
+	w := m.n.w
+	for _, sibling := range w.machines() {
+		if sibling.name == m.name && w.state.Policy.Profile(m.name) == nil {
+			rate = max(rate, sibling.steady(w.coins[coin].algorithm).rate*(1+sibling.rateNoise()))
+		}
+	}
+	return rate
 }
 
 // kW returns the draw at the meter.
