@@ -67,12 +67,13 @@ func (w *world) sampleStoppedJobs(p *state.Plan) {
 }
 
 // checkRampWait judges how long a machine waits for its turn. Jobs go first, so a miner's clock stands still while they
-// use the ramp.
+// use the ramp, which includes the rest of a job's minute if the miners must leave that to it.
 func (w *world) checkRampWait(m *machine) {
 	trains := m.record().Assigned.Kind == workload.Training
 	key := doubtKey{ruleWorks, string(m.device.ID) + valueIf(trains, "'s job", "'s miner")}
 	line := w.state.Lines[m.n.site.name]
-	if wait, open := w.doubts[key]; open && !trains && (len(line.Waiting) > 0 || w.wall() < line.Paid) {
+	usedUntil := max(line.Paid, min(line.Rest, line.Paid.Add(time.Minute)))
+	if wait, open := w.doubts[key]; open && !trains && (len(line.Waiting) > 0 || w.wall() < usedUntil) {
 		wait.from += judgeEvery
 		w.doubts[key] = wait
 	}
