@@ -116,3 +116,16 @@ func TestNothingRunsOnAFencedBoot(t *testing.T) {
 	c.use("a/2", workload.Unknown)
 	expect.Equal(t, "a node without a boot id", Node{}.State(), "ready")
 }
+
+func TestAConditionKeepsTheTimeOfItsFirstReport(t *testing.T) {
+	c := founded(t)
+	first := c.at
+	node := registration("a", 2)
+	node.Devices[0].SetCondition(workload.FaultNoReading, "")
+	since := func() workload.Instant { return c.device("a/0").Conditions[0].Since }
+	c.do(Command{Node: node})
+	expect.Equal(t, "after a registration", since(), first)
+	c.pass(oneMinute)
+	c.do(Command{Devices: &DevicesChanged{Node: "a", Devices: node.Devices}})
+	expect.Equal(t, "after a later report", since(), first)
+}

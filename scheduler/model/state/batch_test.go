@@ -124,3 +124,47 @@ func TestTheRefusalsOfABatchStaySmall(t *testing.T) {
 	}
 	expect.Equal(t, "the kind of the last refusal", workload.KindOf(refused.Of(workload.MaxChanges-1, 0)), workload.Denied)
 }
+
+func TestTheProposersRefusalsReachTheResultAndChangeNothing(t *testing.T) {
+	c := newest(t, "n1")
+	refused, held := c.submit("refused", 1), c.submit("held", 1)
+	d := NewDraft(c.s.View(), "ann")
+	d.Refuse(refused, workload.Errorf(workload.Denied, "not yours"))
+	expect.Equal(t, "the draft's answer to an unknown job", workload.KindOf(d.Add(99, holdMember(Job{ID: 99}), false)), workload.NotFound)
+	expect.NoError(t, d.Add(held, holdMember(c.job(held)), false))
+	r := c.do(Command{Actor: "ann", Batch: &d.Batch})
+	expect.Equal(t, "refusals", fmt.Sprint(r.Members.Of(0, refused), ", ", r.Members.Of(1, held)), "not yours, <nil>")
+	expect.Equal(t, "who holds the jobs", []string{c.job(refused).HeldBy, c.job(held).HeldBy}, []string{"", "ann"})
+}
+
+func TestTheLimitOnWaitingJobsHoldsForTheSumOfABatch(t *testing.T) {
+	c := newest(t, "n1")
+	c.submit("waiting", 1)
+	ended := []workload.JobID{c.submit("a", 1), c.submit("b", 1), c.submit("c", 1), c.submit("d", 1)}
+	c.do(Command{Batch: batchOf(t, c.s, ended, cancelMember)})
+	c.submit("of another tenant", 1, ofRed, func(s *workload.Spec) { s.Name = "other" })
+	d := NewDraft(c.s.View(), "ann")
+	var fits []bool
+	for _, id := range ended {
+		fit := d.View.CheckWaiting(workload.DefaultTenant, 1, 3) == nil
+		if fits = append(fits, fit); fit {
+			expect.NoError(t, d.Add(id, reviveMember(c.job(id)), false))
+		}
+	}
+	expect.Equal(t, "which jobs fit a limit of 3", fits, []bool{true, true, false, false})
+}
+
+func TestTheMembersOfABatchShareOneCheckOfTheBudget(t *testing.T) {
+	for overtaken, want := range map[bool][]bool{false: {false, false}, true: {true, true}} {
+		c := newest(t, "n1")
+		ids := []workload.JobID{c.running([]workload.DeviceID{"n1/0"}), c.running([]workload.DeviceID{"n1/1"})}
+		basis := c.s.Index
+		batch := batchOf(t, c.s, ids, func(j Job) Command { return c.longer(j.ID, basis) })
+		c.running([]workload.DeviceID{"n1/2"}, ofRed)
+		if overtaken {
+			c.running([]workload.DeviceID{"n1/3"})
+		}
+		r := c.do(Command{Batch: batch})
+		expect.Equal(t, fmt.Sprint("refused, after another start of the tenant: ", overtaken), []bool{r.Members.Has(0), r.Members.Has(1)}, want)
+	}
+}

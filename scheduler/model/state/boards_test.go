@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/sluice-project/sluice/test/expect"
@@ -191,4 +192,81 @@ func TestRefusalsOfANewBoard(t *testing.T) {
 	c.do(Command{Node: &NodeRegistered{Node: "n1", Site: "north", Boot: "b", Agent: Version16}})
 	c.refuses("too old", replaceBoard())
 	expect.Equal(t, "replacements under way", len(c.s.Boards), 0)
+}
+
+func TestAMachineHasNoOrderAndNoFaultUntilItsNewBoardAnswers(t *testing.T) {
+	old := board("n1/0", oldBoard, "me")
+	c := newBoardCluster(t, old)
+	c.startMiner("n1/0")
+	c.do(Command{Devices: &DevicesChanged{Node: "n1", Devices: []workload.Device{silentBoard(old)}}})
+	c.do(replaceBoard())
+	summary := func() []any {
+		d := c.device("n1/0")
+		return []any{d.Use.Kind, d.Assigned, d.Intended, d.Left, d.Busy, d.Defies, d.Note, uint64(d.Epoch)}
+	}
+	want := []any{workload.Offline, useParked, IntentUndecided, workload.OptionID(""), false, workload.Defiance{},
+		"its node has not found its new control board yet", c.s.Index}
+	expect.Equal(t, "before it answers", summary(), want)
+	expect.Equal(t, "another node's boards", c.s.BoardsOf("n2"), nil)
+	expect.Equal(t, "the board still waits for the policy", c.s.AwaitsItsMachine(new(c.device("n1/0"))), false)
+
+	c.lists("n1")
+	expect.Equal(t, "replacements while it is missing", len(c.s.Boards), 1)
+	c.lists("n1", board("n1/0", newBoard, "me"))
+	want = []any{workload.Parked, useParked, IntentUndecided, workload.OptionID(""), false, workload.Defiance{}, "", c.s.Index}
+	expect.Equal(t, "once it answers", summary(), want)
+}
+
+func TestAReplacementLapsesAnHourAfterItsRequestOrItsApproval(t *testing.T) {
+	for _, approved := range []bool{false, true} {
+		old := board("n1/0", oldBoard, "acme")
+		c := newBoardCluster(t, old, boardContract("acme", byMAC(oldBoard)))
+		c.lists("n1", silentBoard(old))
+		c.lists("n2", board("n2/0", newBoard, "acme"))
+		c.replans(replaceBoard(), "n2")
+		if approved {
+			c.do(Command{Actor: "ann", Proposed: &ChangeProposed{Digest: "d", Life: 48 * oneHour}})
+			id := c.s.Index
+			c.pass(24 * oneHour)
+			c.do(Command{Actor: "kim", Judged: &ProposalDecided{ID: id, Approve: true}})
+			c.do(Command{Judged: &ProposalDecided{ID: id, Stored: true}})
+		}
+		c.tick(policyWaitMillis)
+		expect.Equal(t, "held: the new board, the old one", []bool{c.s.AwaitsItsMachine(new(c.device("n2/0"))), c.s.AwaitsItsMachine(new(c.device("n1/0")))},
+			[]bool{true, false})
+		c.pass(1)
+		c.replans(Command{Noted: &DeedNoted{}}, "n2")
+		expect.Equal(t, "replacements after the hour", c.s.Boards, nil)
+	}
+}
+
+func TestANewerRequestForAMachineOrABoardReplacesOneThatWaits(t *testing.T) {
+	const second, third = "02:00:00:00:00:03", "02:00:00:00:00:04"
+	for request, want := range map[BoardReplaced]int{{Device: "n1/0", MAC: third}: 1, {Device: "n1/1", MAC: newBoard}: 1, {Device: "n1/1", MAC: third}: 2} {
+		c := newBoardCluster(t, board("n1/0", oldBoard, "acme"), boardContract("acme", byMAC(oldBoard)+", "+byMAC(second)))
+		c.lists("n1", board("n1/1", second, "acme"))
+		c.lists("n1")
+		c.do(replaceBoard())
+		c.do(Command{Board: &request})
+		expect.Equal(t, fmt.Sprint("replacements after ", request), len(c.s.Boards), want)
+		c.do(Command{Forget: &DevicesForgotten{Devices: []workload.DeviceID{"n1/0", "n1/1"}}})
+		expect.Equal(t, "replacements of forgotten machines", c.s.Boards, nil)
+	}
+}
+
+func TestANewBoardNeedsAMACOfItsOwn(t *testing.T) {
+	c := newBoardCluster(t, board("n1/0", oldBoard, "me"))
+	c.lists("n1")
+	for _, mac := range []string{"", oldBoard} {
+		c.refuses("a MAC of its own", Command{Board: &BoardReplaced{Device: "n1/0", MAC: mac}})
+	}
+}
+
+func TestOnlyAWorkingBoardOfTheSameOwnerEndsAReplacementOnAnotherNode(t *testing.T) {
+	c := newBoardCluster(t, board("n1/0", oldBoard, "me"), boardContract("bolt", "{node: n2}"))
+	c.lists("n1")
+	c.do(replaceBoard())
+	c.lists("n2", board("n2/0", newBoard, "me"))
+	c.lists("n3", silentBoard(board("n3/0", newBoard, "me")))
+	expect.Equal(t, "replacements, and the machines of n1", []int{len(c.s.Boards), len(c.s.Nodes.At("n1").Devices)}, []int{1, 1})
 }

@@ -201,3 +201,23 @@ func TestDeletedTenantsAreNotedFromVersion12(t *testing.T) {
 		expect.Equal(t, "applied again", c.s.DeletedTenants, nil)
 	}
 }
+
+func TestAJobPaysForTheSpeedBetweenTwoStepsFromVersion17(t *testing.T) {
+	profile := &config.TrainingProfile{Power: 300, Steps: []config.PowerStep{{Cap: 200, Speed: 800_000}}}
+	for version, want := range map[int]workload.PPM{Version16: workload.One, Version17: 900_000} {
+		expect.Equal(t, fmt.Sprint("the pace at 250 W in version ", version), upgraded(t, version).s.paceUnder(profile, 250), want)
+	}
+}
+
+func TestAnEndedJobKeepsItsLastPriceFromVersion17(t *testing.T) {
+	priced := func(price string) string {
+		return "{kind: Tenant, name: red, prices: [{gpu: " + price + " USD/GPU-h}]}"
+	}
+	for version, want := range map[int]workload.Rate{Version16: 3e6, Version17: 2e6} {
+		c := upgraded(t, version, trainingProfile, priced("2"))
+		job := c.running(onA, ofRed)
+		c.exits(job, "a/0", 0)
+		c.setPolicy(trainingProfile, priced("3"))
+		expect.Equal(t, fmt.Sprint("version ", version), c.s.Pays(c.s.Jobs.Ref(job)), want)
+	}
+}

@@ -334,3 +334,122 @@ func TestAnOldAgentDoesNotCopyAJobThatForbidsPauses(t *testing.T) {
 	expect.Equal(t, "a copy is due on an old agent", due, false)
 	expect.Equal(t, "why", c.WhyUnsafe(&j), "copies of a running job need upgraded servers and agents")
 }
+
+func TestRepeatedWorkIsBookedForEachAttemptSinceTheRestorePoint(t *testing.T) {
+	const price = workload.Rate(2e6)
+	attempt := func(epoch workload.Epoch, started, saved workload.Instant, lost *Lost) Attempt {
+		return Attempt{Epoch: epoch, Devices: []workload.DeviceID{"a/0", "a/1"}, Started: started * oneHour, Lost: lost, EndPrice: new(price),
+			Saves: []Save{{Node: "a", Step: 1, At: saved * oneHour}}}
+	}
+	gpuHours := func(n int64, attempts int) *Lost {
+		return &Lost{DeviceMillis: n * oneHour, Money: workload.Money(n) * 2e6, Attempts: attempts}
+	}
+	j := Job{Phase: workload.Failed, Gone: []workload.Epoch{4}, Lost: *gpuHours(1, 1),
+		Copies:   &Copies{Safe: map[workload.CopyKind]Copy{workload.CopyCheckpoint: {SavedAt: 2 * oneHour}}},
+		Attempts: []Attempt{attempt(1, 1, 2, nil), attempt(2, 1, 3, gpuHours(1, 0)), attempt(3, 4, 6, nil), attempt(4, 7, 8, nil), attempt(5, 0, 9, nil)}}
+	c := founded(t)
+	c.s.KeepSheet()
+	c.s.bookRepeatedWork(&j)
+	var got []*Lost
+	for _, a := range j.Attempts {
+		got = append(got, a.Lost)
+	}
+	expect.Equal(t, "at the point, across it, after it, given up before, and never started", got, []*Lost{nil, gpuHours(3, 0), gpuHours(4, 0), nil, nil})
+	expect.Equal(t, "the job's", j.Lost, *gpuHours(7, 2))
+	booked := sumOfUse(c.s.TakeSheet(), workload.Training)
+	expect.Equal(t, "the ledger's", Lost{DeviceMillis: booked.Lost, Money: booked.LostMoney}, *gpuHours(6, 0))
+}
+
+func TestAStepBackTakesAWholeQuietPointOrElseSingleCopies(t *testing.T) {
+	type copies = map[workload.CopyKind]Copy
+	const folder, step, dir = workload.CopyFolder, workload.CopyCheckpoint, workload.CopyDirectory
+	newer, paired, older, olderPaired := Copy{At: 2}, Copy{At: 2, Paired: true}, Copy{At: 1}, Copy{At: 1, Paired: true}
+	for name, tc := range map[string]struct{ quiet, want copies }{
+		"a point with a step":      {copies{folder: older, step: olderPaired}, copies{folder: older, step: olderPaired}},
+		"a point with a directory": {copies{folder: older, dir: olderPaired}, copies{folder: older, dir: olderPaired}},
+		"only a folder":            {copies{folder: older}, copies{folder: older, step: newer, dir: newer}},
+		"only a directory":         {copies{dir: olderPaired}, copies{folder: newer, step: paired, dir: olderPaired}},
+	} {
+		c := Copies{Safe: copies{folder: newer, step: paired, dir: paired}, Quiet: tc.quiet}
+		c.stepBack()
+		expect.Equal(t, name, c, Copies{Safe: tc.want})
+	}
+}
+
+func TestAFolderCoversTheCheckpointsOfAttemptsThatHadEnded(t *testing.T) {
+	for _, tc := range []struct {
+		attempt       int
+		running, want bool
+	}{{1, false, false}, {2, true, false}, {2, false, true}, {3, true, true}} {
+		r := newReportingJob(t, "a")
+		j := r.job()
+		j.Copies = &Copies{Safe: map[workload.CopyKind]Copy{workload.CopyFolder: {CopyPoint: CopyPoint{Attempt: tc.attempt}, Running: tc.running}}}
+		r.beginPoint(j, Copy{Kind: workload.CopyCheckpoint, CopyPoint: CopyPoint{Attempt: 2}})
+		expect.Equal(t, fmt.Sprint(tc, ": a checkpoint of attempt 2 is safe and paired, or waits"),
+			[]bool{j.Copies.Safe[workload.CopyCheckpoint].Paired, j.Copies.AwaitsFolder()}, []bool{tc.want, !tc.want})
+	}
+}
+
+func TestAFailingUploadAffectsOnlyItsOwnKindOfCopy(t *testing.T) {
+	fail := func(r *reportingJob, upload uint64) {
+		r.recordCache(CacheReported{"a", workload.CacheReport{Faults: []workload.TransferFault{{Dir: r.upload().Dir, Upload: upload, Text: "no room"}}}})
+	}
+	r := newReportingJob(t, "a")
+	r.run(100)
+	for r.upload().Copy.Kind != workload.CopyCheckpoint && r.step < 200 {
+		r.run(1)
+	}
+	want := r.job().Copies.Pairing
+	fail(r, r.upload().Upload-1)
+	expect.Equal(t, "after a fault of an earlier upload", r.job().Copies.Pairing, want)
+	fail(r, r.upload().Upload)
+	want.StepMissed = true
+	expect.Equal(t, "after that of a checkpoint", r.job().Copies.Pairing, want)
+
+	r.runUntilUnpaired()
+	fail(r, r.upload().Upload)
+	expect.Equal(t, "after that of the folder", r.job().Copies.Pairing, Pairing{FolderFault: "no room", NextPoint: r.job().Copies.NextPoint})
+}
+
+func TestTheAgeOfARestorePointIsThatOfTheCopyWhichTheJobWouldUse(t *testing.T) {
+	type copies = map[workload.CopyKind]Copy
+	const folder, step, dir = workload.CopyFolder, workload.CopyCheckpoint, workload.CopyDirectory
+	ago := func(minutes int64) Copy { return Copy{At: epochOfTests - workload.Instant(minutes*oneMinute)} }
+	for name, tc := range map[string]struct {
+		safe   copies
+		missed bool
+		want   time.Duration
+	}{
+		"only a folder":              {copies{folder: ago(1)}, false, time.Minute},
+		"a directory":                {copies{folder: ago(1), dir: ago(2)}, false, 2 * time.Minute},
+		"a step":                     {copies{folder: ago(1), dir: ago(2), step: ago(3)}, false, 3 * time.Minute},
+		"a step that fell behind":    {copies{folder: ago(1), dir: ago(2), step: ago(3)}, true, 2 * time.Minute},
+		"a missed step, still newer": {copies{folder: ago(1), dir: ago(4), step: ago(3)}, true, 3 * time.Minute},
+	} {
+		r := newReportingJob(t, "a")
+		r.change(func(j *Job, _ *Attempt) { j.Copies = &Copies{Safe: tc.safe, Pairing: Pairing{StepMissed: tc.missed}} })
+		r.putNode(Node{ID: "a", Silent: true, Boot: "1", Fenced: "1"})
+		age, restores := r.RestoreAge(*r.job(), 0, epochOfTests)
+		expect.Equal(t, name, []any{age, restores}, []any{tc.want, true})
+	}
+}
+
+func TestBeforeRestorePointsEachWholeCopyIsSafeAtOnce(t *testing.T) {
+	r := newReportingJob(t, "a")
+	r.Schema = Version16
+	r.pause = time.Second
+	r.report = failing(workload.CopyFolder)
+	r.run(10)
+	step, hasStep := r.job().Copies.Of(workload.CopyCheckpoint)
+	_, hasFolder := r.job().Copies.Of(workload.CopyFolder)
+	expect.Equal(t, "a safe step, its time, a safe folder, and the pairing", []any{hasStep, step.SavedAt, hasFolder, r.job().Copies.Pairing},
+		[]any{true, workload.Instant(0), false, Pairing{}})
+}
+
+func TestAStartWithoutItsFilesDropsTheCheckpointsThatWaitForTheFolder(t *testing.T) {
+	r := newReportingJob(t, "a")
+	r.runUntilUnpaired()
+	before := r.job().Copies
+	r.noteLostFiles(WorkloadEvent{Job: 1, Attempt: 1, Cause: workload.CauseFilesLost, Note: "a new disk"})
+	expect.Equal(t, "they wait: now, and in an earlier view", []bool{r.job().Copies.AwaitsFolder(), before.AwaitsFolder()}, []bool{false, true})
+}

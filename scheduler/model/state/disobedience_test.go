@@ -1,8 +1,10 @@
 package state
 
 import (
+	"fmt"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -46,5 +48,23 @@ func TestDefianceIsAccounted(t *testing.T) {
 	c.do(Command{Devices: &DevicesChanged{Node: "n1", Devices: []workload.Device{d}}})
 	if w := c.s.Book.Open.Of(d.ID).Watts; w != rests {
 		t.Errorf("%d W are accounted once it sleeps", w)
+	}
+}
+
+func TestOlderServersGetNoConditionsAndNoNewsOfSlots(t *testing.T) {
+	whole := asicWith()
+	whole.SlotsWritten = true
+	whole.Conditions = workload.Conditions{{Code: workload.FaultAsleep}}
+	old := whole
+	old.Slots = ""
+	old.SlotsWritten = false
+	old.Conditions = nil
+	for _, isNew := range []bool{false, true} {
+		for version, want := range map[int]workload.Device{Version16: old, Version17: whole} {
+			c := newCluster(t)
+			c.do(Command{Raise: &SchemaRaised{To: version, New: isNew}})
+			got := c.s.LoggableDevices([]workload.Device{whole, asicWith("me.1")})
+			expect.Equal(t, fmt.Sprint("version ", version, ", a new cluster: ", isNew), got, []workload.Device{want, asicWith("me.1")})
+		}
 	}
 }

@@ -1,9 +1,11 @@
 package state
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func TestWhichMeasurementsEachVersionBooks(t *testing.T) {
@@ -51,5 +53,43 @@ func TestAStaleOrNegativeMeasurementIsIgnored(t *testing.T) {
 		"a negative rate":   {Device: "n1/0", Since: c.at, Hashing: &Hashing{Hashrate: -1}},
 	} {
 		c.ignores(name, Command{Drew: &DevicesDrew{Devices: []DeviceDrew{m}}})
+	}
+}
+
+func TestAnAttemptsPeakDrawIsThatOfItsBusiestNode(t *testing.T) {
+	for version, want := range map[int]workload.BoardWatts{Version16: 300, Version17: 350} {
+		c := upgraded(t, version)
+		devices := []workload.DeviceID{"a/0", "a/1", "b/0", "b/1"}
+		for _, id := range devices {
+			c.describe(id, func(d *Device) { d.Sim = false })
+		}
+		job := c.running(devices)
+		drew := func(id workload.DeviceID, watts workload.BoardWatts) DeviceDrew {
+			return DeviceDrew{Device: id, Since: c.device(id).Since, Watts: watts}
+		}
+		c.do(Command{Drew: &DevicesDrew{Devices: []DeviceDrew{drew("a/0", 300), drew("a/1", 400), drew("b/0", 200)}}})
+		c.do(Command{Drew: &DevicesDrew{Devices: []DeviceDrew{drew("a/1", 100)}}})
+		a := c.newest(job)
+		expect.Equal(t, fmt.Sprint("version ", version, ": peak and present mean"), []workload.BoardWatts{a.PeakDraw, c.s.MeanDraw(a)},
+			[]workload.BoardWatts{want, 200})
+	}
+}
+
+func TestOnlyARealJobAtFullSpeedShowsItsDraw(t *testing.T) {
+	for name, tc := range map[string]struct {
+		edit func(*Device)
+		want workload.BoardWatts
+	}{
+		"full speed":    {func(*Device) {}, 300},
+		"a loose cap":   {func(d *Device) { d.Work = Work{PowerCap: 400, LooseCap: true} }, 300},
+		"a power limit": {func(d *Device) { d.Work.PowerCap = 300 }, 0},
+		"simulated":     {func(d *Device) { d.Sim = true }, 0},
+		"unsettled":     {func(d *Device) { d.Assigned = useParked }, 0},
+		"parked":        {func(d *Device) { *d = Device{Use: useParked, Assigned: useParked, Draw: 20} }, 0},
+	} {
+		training := workload.Use{Kind: workload.Training, Job: 1}
+		d := Device{Use: training, Assigned: training, Draw: 300}
+		tc.edit(&d)
+		expect.Equal(t, name, d.JobDraw(), tc.want)
 	}
 }

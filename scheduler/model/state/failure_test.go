@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/sluice-project/sluice/test/expect"
@@ -142,5 +143,18 @@ func TestWhenAParkedDeviceStillCountsAsFailing(t *testing.T) {
 		d := Device{Assigned: useParked, Failures: 1, Failed: &Failure{Kind: EventExited}}
 		tc.edit(&d)
 		expect.Equal(t, name, d.Failing(1) != nil, tc.want)
+	}
+}
+
+func TestAFailureRecordsThatANewOrderHasFollowed(t *testing.T) {
+	for version, want := range map[int]bool{Version16: false, Version17: true} {
+		c := upgraded(t, version)
+		c.startMiner("a/0")
+		c.report(c.event(EventExited, "a/0", quits(1, "")))
+		c.park("a/0")
+		before := c.device("a/0").Failed
+		c.do(Command{Plan: &Plan{Moves: []Move{c.mine("a/0")}}})
+		expect.Equal(t, fmt.Sprint("version ", version, ": after an order to rest, and one to mine"),
+			[]bool{before.Reordered, c.device("a/0").Failed.Reordered}, []bool{false, want})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/revenue"
@@ -309,5 +310,44 @@ func TestOnlyAJobsOwnLongGapEndsItsWork(t *testing.T) {
 		grant := Grant{Use: workload.Use{Job: tc.job}, Lease: time.Second}
 		s.Devices.Put("a/0", Device{Gaps: []Gap{{From: tc.from, To: tc.to, Grants: []Grant{grant}}}})
 		expect.Equal(t, name, s.lastWork(1, Attempt{Started: 100, Devices: onA}), tc.want)
+	}
+}
+
+func TestASilentNodesWorkCountsOnlyUntilItWasLastHeard(t *testing.T) {
+	const seen, unseen = 15 * oneMinute, 15 * oneMinute
+	type outcome struct {
+		books  map[workload.UseKind]ledger.Sum
+		target TargetTally
+		peak   int64
+		gap    workload.Instant
+	}
+	play := func(noticedAfter int64) outcome {
+		c, _ := busyNode(t, SchemaVersion)
+		c.do(Command{Quotes: &QuotesObserved{Intervals: map[workload.SiteName]int64{"north": seen}}})
+		c.reportBooked("2099-01-01", config.MeasurePower, TargetFilter{Use: "mining", Total: allWork})
+		began := c.at
+		c.pass(seen + noticedAfter)
+		c.do(Command{Silent: &NodesSilent{Nodes: []workload.NodeID{"n1"}, Heard: map[workload.NodeID]workload.Instant{"n1": began + seen}}})
+		c.tick(unseen - noticedAfter)
+		load := c.s.LoadOf("north")
+		peak := load.Peak(began, seen, workload.Window{From: began + seen, Until: c.at})
+		return outcome{c.byUse(began), c.s.Targets["t"].Until(c.at).Today.Tally, peak, c.device("n1/0").Gaps[0].From}
+	}
+	expect.Equal(t, "if the silence is noticed late", play(unseen), play(0))
+}
+
+func TestUnseenWorkForAStrangerEarnsNothing(t *testing.T) {
+	for user, want := range map[string]bool{"me.1": true, "thief.1": false} {
+		c, _ := busyNode(t, SchemaVersion)
+		c.setPolicy(payeePolicy{}.documents()...)
+		c.describe("n1/0", func(d *Device) { d.Slots = asicWith("me.1").Slots })
+		span := workload.WorkSpan{From: c.at, To: c.at + oneMinute, Epoch: c.device("n1/0").Epoch, Hashrate: 1e12, User: user}
+		node := registration("n1", 2)
+		node.Devices[0] = c.device("n1/0").Device
+		c.silence("n1")
+		c.pass(oneMinute)
+		c.do(Command{Node: node})
+		expect.NoError(t, c.tellWork("n1/0", span).Err())
+		expect.Equal(t, user+" earns", c.byUse(span.From)[workload.Mining].Revenue > 0, want)
 	}
 }

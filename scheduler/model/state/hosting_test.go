@@ -126,3 +126,32 @@ func TestTheWaitAfterACurtailmentCountsAsCurtailed(t *testing.T) {
 		expect.Equal(t, name, c.s.Book.Open.Of(id).Status, tt.want)
 	}
 }
+
+func TestAPreviewSeesTheOwnersOfALaterDay(t *testing.T) {
+	c := founded(t, hostingSite)
+	c.do(Command{Node: hostedNode()})
+	day, begins := c.dayAfter(1)
+	planned := policyOfTexts(t, hostingSite, "{kind: Tenant, name: acme, schedule: [{from: "+string(day)+", machines: [{node: n1}]}]}")
+	var owners []workload.TenantName
+	for _, v := range []*View{c.s.WithOwners(planned), c.s.WithOwnersAt(planned, begins-1), c.s.WithOwnersAt(planned, begins), c.s} {
+		owners = append(owners, v.Devices.Ref("n1/0").Owner())
+	}
+	expect.Equal(t, "now, just before the day, on it, and in the state", owners, []workload.TenantName{"", "", "acme", ""})
+}
+
+func TestACustomersGPUNeedsAPoolOfItsOwner(t *testing.T) {
+	set := policyOfTexts(t, payeePolicy{}.documents()...)
+	for name, tc := range map[string]struct {
+		kind    workload.DeviceKind
+		hosting *Hosting
+		want    bool
+	}{
+		"the host's GPU":         {workload.GPU, nil, false},
+		"a GPU with a Pool":      {workload.GPU, &Hosting{Owner: "acme"}, false},
+		"a GPU without a Pool":   {workload.GPU, &Hosting{Owner: "bolt"}, true},
+		"an ASIC without a Pool": {workload.ASIC, &Hosting{Owner: "bolt"}, false},
+	} {
+		d := Device{Device: workload.Device{Kind: tc.kind}, Hosting: tc.hosting}
+		expect.Equal(t, name, d.LacksOwnersPool(set), tc.want)
+	}
+}

@@ -43,3 +43,21 @@ func TestAMinerThatWasToldToRestGetsNoPlannedRateBack(t *testing.T) {
 		expect.Equal(t, fmt.Sprint("a booked rate in version ", version), c.s.Book.Open.Of("a/0").Hash > 0, planned)
 	}
 }
+
+func TestOnlyAnASICThatIsToMineIsLockedOut(t *testing.T) {
+	s := founded(t).s
+	for name, tc := range map[string]struct {
+		refused       workload.Refusal
+		assigned, use workload.UseKind
+		want          bool
+	}{
+		"between its tries": {workload.LoginRefused, workload.Mining, workload.Draining, true},
+		"during a try":      {workload.LoginRefused, workload.Mining, workload.Mining, true},
+		"told to rest":      {workload.LoginRefused, workload.Parked, workload.Draining, false},
+		"unseen":            {workload.LoginRefused, workload.Mining, workload.Unknown, false},
+		"another failure":   {"", workload.Mining, workload.Draining, false},
+	} {
+		d := Device{Failed: &Failure{Quit: workload.Quit{Refused: tc.refused}}, Assigned: workload.Use{Kind: tc.assigned}, Use: workload.Use{Kind: tc.use}}
+		expect.Equal(t, name, s.LockedOut(&d), tc.want)
+	}
+}

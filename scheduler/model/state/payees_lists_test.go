@@ -140,3 +140,21 @@ func TestTheEndOfAContractAdoptsNothing(t *testing.T) {
 	d := c.s.Devices.Ref("n1/0")
 	expect.Equal(t, "its owner, and whether it awaits adoption", []any{d.Owner(), d.AwaitsAdoption()}, []any{workload.TenantName(""), true})
 }
+
+func TestUnseenWorkPaysOthersByTheUserThatItReports(t *testing.T) {
+	c := clusterWithASIC(t, payeePolicy{}, "old.1")
+	c.setUsers("old.1", "thief.1")
+	for user, want := range map[string]bool{"": false, "me.1": false, "old.1": false, "THIEF.2": true, "gone.1": true, "acme.1": true} {
+		expect.Equal(t, user, c.s.paysOthersAs(c.s.Devices.Ref("n1/0"), user), want)
+	}
+}
+
+func TestAnUndoneChangeCountsOnlyIfItPaidSomebodyElse(t *testing.T) {
+	for user, want := range map[string]*Payee{"thief.1": {Account: "thief", Party: workload.PartyStranger}, "me.2": nil, "": nil} {
+		d := asicWith("me.1")
+		undone := workload.NewCondition(workload.FaultUndone, "")
+		undone.PoolUser = user
+		d.AddConditions(undone)
+		expect.Equal(t, user, founded(t, payeePolicy{}.documents()...).withASIC(d).payees().Undone, want)
+	}
+}

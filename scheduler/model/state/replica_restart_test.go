@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -105,4 +106,49 @@ func TestTheTimeInWhichAReplicaServesDoesNotCountAsFailing(t *testing.T) {
 		c.do(Command{Readiness: &ReadinessChanged{Replicas: []ReplicaReadiness{ready}}})
 		c.pass(9 * 60_000)
 	}
+}
+
+func TestAFailedReplicasReasonSaysWhereAndWhenItStartsAgain(t *testing.T) {
+	c := clusterWithChat(t, 3, 3)
+	restarting, failing, queued := c.replicaIn("restarting"), c.replicaIn("failing"), c.replicaIn("queued")
+	own, restarts, limit := workload.FigExitCode.Of(1), c.job(restarting).NotBefore, c.at.Add(RestartTimeout)
+	keptOn, keptUntil, service := workload.FigKeptOn.Of("n1"), workload.FigKeptUntil.Of(limit), workload.FigFailingService.Of(string(chat))
+	for name, tc := range map[string]struct {
+		job  workload.JobID
+		at   workload.Instant
+		want []workload.Figure
+	}{
+		"in its back-off":           {restarting, restarts - 1, []workload.Figure{own, keptOn, keptUntil, workload.FigRestartsAt.Of(restarts)}},
+		"after it":                  {restarting, restarts, []workload.Figure{own, keptOn, keptUntil}},
+		"one exit, at the limit":    {restarting, limit, []workload.Figure{own}},
+		"two exits":                 {failing, limit - 1, []workload.Figure{own, service}},
+		"two exits, at the limit":   {failing, limit, []workload.Figure{own, workload.FigGaveUpAfter.Of(RestartTimeout), service}},
+		"it has not started so far": {queued, limit, []workload.Figure{own}},
+	} {
+		expect.Equal(t, name, c.s.WithRestart(workload.Why(workload.CodeExit, own), c.s.Jobs.Ref(tc.job), tc.at).Figures, tc.want)
+	}
+}
+
+func TestASuccessorInheritsTheHangsInARow(t *testing.T) {
+	c := newest(t, "n1")
+	id := c.readyReplica()
+	replace := func() int {
+		next := c.s.NextJob
+		c.do(c.scaling(ServiceScaled{Wanted: 1, Start: 1, Stop: []workload.JobID{id}, Hung: id}))
+		c.ended(id, EventStopped, 0, nil)
+		id = next
+		hangs := c.job(id).Hangs
+		expect.Equal(t, fmt.Sprint("it keeps failing after ", hangs), c.s.KeepsFailing(c.s.Jobs.Ref(id)), hangs >= repeatedFaults)
+		c.run(id, "n1/0")
+		c.do(readiness(id, true))
+		return hangs
+	}
+	expect.Equal(t, "the first hang", replace(), 1)
+	c.pass(steadyReplica - 1)
+	expect.Equal(t, "a hang before it was steady", replace(), 2)
+	c.pass(steadyReplica)
+	expect.Equal(t, "a hang of a steady replica", replace(), 1)
+	c.stop(id)
+	c.ended(id, EventStopped, 0, nil)
+	expect.Equal(t, "after a preemption of a ready replica", c.job(id).Hangs, 0)
 }

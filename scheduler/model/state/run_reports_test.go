@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/sluice-project/sluice/test/expect"
@@ -176,4 +177,99 @@ func TestReportedRunsBookNothing(t *testing.T) {
 		books = append(books, asJSON(t, []any{r.s.Book, r.s.Statements}))
 	}
 	expect.Equal(t, "the books", books[1], books[0])
+}
+
+func TestAReportedRunKeepsItsOwnTimesAndItsNumber(t *testing.T) {
+	c := founded(t)
+	job := c.running(onA)
+	r := restore(c)
+	r.returns("b", ran(job, 1, r.later, onB, exitedWell)) // An earlier restore of the same backup has used the number again.
+	j, a := r.job(job), r.newest(job)
+	began, ended := r.at-2*oneHour, r.at-oneHour
+	expect.Equal(t, "created, started and ended, and the job's end", []workload.Instant{a.Created, a.Started, a.Ended, j.Ended},
+		[]workload.Instant{began, began, ended, ended})
+	expect.Equal(t, "attempts", len(j.Attempts), 1)
+}
+
+func TestAJobThatWaitedInTheBackupFollowsItsReportedRun(t *testing.T) {
+	for name, tc := range map[string]struct {
+		firstEnds func(restored, workload.JobID)
+		end       WorkloadEvent
+		want      workload.Phase
+	}{
+		"it succeeded":                   {func(restored, workload.JobID) {}, exitedWell, workload.Succeeded},
+		"it was stopped":                 {func(restored, workload.JobID) {}, wasStopped, workload.Waiting},
+		"its dependency seemed hopeless": {func(r restored, id workload.JobID) { r.apply(cancelMember(r.job(id))) }, exitedWell, workload.Succeeded},
+	} {
+		c := founded(t)
+		first := c.submit("first", 1)
+		next := c.submit("next", 1, waitsFor(first, workload.OnSuccess))
+		r := restore(c)
+		tc.firstEnds(r, first)
+		r.returns("a", ran(next, 1, r.later, onA, tc.end))
+		expect.Equal(t, name, r.job(next).Phase, tc.want)
+	}
+}
+
+func TestWhichRunsAreNewsAfterARestore(t *testing.T) {
+	c := founded(t)
+	gang, cancelled, ended := c.running(onAB), c.submit("cancelled", 1), c.submit("ended", 1)
+	c.cancel(ended)
+	replica, epoch := c.serveAs("ann"), c.newest(gang).Epoch
+	r := restore(c)
+	r.apply(cancelMember(r.job(cancelled)))
+	r.returns("a", ran(gang, 1, epoch, onAB, exitedWell))
+	for name, tc := range map[string]struct {
+		node  workload.NodeID
+		job   workload.JobID
+		epoch workload.Epoch
+		want  bool
+	}{
+		"an end that is missing":      {"b", gang, epoch, true},
+		"an end that is known":        {"a", gang, epoch, false},
+		"a later attempt":             {"a", gang, epoch + 1, true},
+		"an earlier attempt":          {"a", gang, epoch - 1, false},
+		"cancelled since the restore": {"a", cancelled, r.later, false},
+		"no epoch":                    {"a", cancelled, 0, false},
+		"ended in the backup":         {"a", ended, r.later, false},
+		"a replica":                   {"a", replica, r.later, false},
+		"an unknown job":              {"a", 99, r.later, false},
+	} {
+		expect.Equal(t, name, r.s.AwaitsRun(tc.node, tc.job, tc.epoch), tc.want)
+	}
+}
+
+func TestAnAdoptedGangWaitsOnlyForRanksThatMayStillRun(t *testing.T) {
+	c := founded(t)
+	job := c.submit("j", 4)
+	r := restore(c)
+	r.returns("b")
+	r.returns("a")
+	r.returns("a", JobRun{Job: job, Attempt: 1, Epoch: r.later, Gang: []workload.DeviceID{"a/0", "b/0", "c/0", "unknown/0"}})
+	expect.Equal(t, "gone: on the reporter, an idle node, an offline one and an unknown one", r.newest(job).Done, []bool{false, true, false, true})
+}
+
+func TestANewerRunHasDisplacedAnOlderOneOnItsDevice(t *testing.T) {
+	c := founded(t)
+	older, newer := c.submit("older", 2), c.submit("newer", 1)
+	r := restore(c)
+	r.returns("b", JobRun{Job: newer, Attempt: 1, Epoch: r.later + 1, Gang: onB})
+	r.apply(Command{Silent: &NodesSilent{Nodes: []workload.NodeID{"b"}}})
+	r.returns("a", JobRun{Job: older, Attempt: 1, Epoch: r.later, Gang: onAB})
+	expect.Equal(t, "the older one's ranks have gone", r.newest(older).Done, []bool{false, true})
+	expect.Equal(t, "the job that b/0 waits for", r.device("b/0").Leaving, newer)
+}
+
+func TestARankThatFailsAfterTheLossOfAPeerIsNotAtFault(t *testing.T) {
+	for peerEndedAgo, want := range map[workload.Instant]int{oneHour + 1: 0, oneHour - 1: 1} {
+		c := founded(t)
+		job := c.running(onAB, twoAttempts)
+		epoch := c.newest(job).Epoch
+		peer := ran(job, 1, epoch, onAB, WorkloadEvent{Kind: EventStopped, Cause: "lease"})
+		peer.EndedAgo = peerEndedAgo
+		r := restore(c)
+		r.returns("a", ran(job, 1, epoch, onAB, exitedBadly))
+		r.returns("b", peer)
+		expect.Equal(t, fmt.Sprint("failures with a peer lost ", peerEndedAgo, " ms ago"), r.job(job).Failures, want)
+	}
 }

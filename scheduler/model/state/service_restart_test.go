@@ -1,6 +1,7 @@
 package state
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/sluice-project/sluice/test/expect"
@@ -85,4 +86,54 @@ func TestOlderServersGetNoServiceWithoutALoad(t *testing.T) {
 	expect.Equal(t, "with a load", Command{Service: &ServiceApplied{Spec: spec}}.Needs(), Version12)
 	spec.Serve = &workload.Serve{}
 	expect.Equal(t, "without", Command{Service: &ServiceApplied{Spec: spec}}.Needs(), Version17)
+}
+
+func TestARestartIsRefusedIfItsReplicasCouldNotStart(t *testing.T) {
+	c := clusterWithAlex(t, alexAsA1)
+	restart := func() Command {
+		return Command{ServiceRestarted: &ServiceRestarted{Service: chat, Over: c.s.Services[chat].Applied}}
+	}
+	c.refuses("there is no service", restart())
+	c.serveAs("kim", needsKey, runsAsAlex)
+	c.refuses("neither kim nor tenant default has a secret key", restart())
+	c.setKey("kim", "")
+	stale := restart()
+	c.do(restart())
+	expect.Equal(t, "a restart that another has overtaken", c.try(stale).Kind, workload.Conflict)
+	c.do(Command{UserRemoved: &UserRemoved{User: "alex", Heir: "ann", HeirTenants: []workload.TenantName{"default"}}})
+	c.refuses("who was removed", restart())
+	c.serveAs("kim")
+	c.do(restart())
+}
+
+func TestOnlyAFailedRestartWithoutOtherChangesCountsAsOne(t *testing.T) {
+	for story, want := range map[string]bool{"restart fail": true, "restart": false, "v2 fail": false, "v2 restart fail": false, "restart v2 v1 fail": false} {
+		c := newest(t, "n1")
+		c.readyReplica()
+		for step := range strings.FieldsSeq(story) {
+			switch step {
+			case "restart":
+				c.restartChat()
+			case "fail":
+				c.do(c.scaling(ServiceScaled{Wanted: 1, Result: TrialFailed, Reason: workload.Why(workload.CodeUpdate)}))
+			default:
+				c.applyChat(chatSpec(step))
+			}
+		}
+		expect.Equal(t, story, c.s.Services[chat].RestartFailed(), want)
+	}
+}
+
+func TestOnlyTheAuthorOfTheLastGoodRevisionRollsBackToIt(t *testing.T) {
+	c := newest(t, "n1")
+	c.readyReplica()
+	rollsBack := func(program string, by workload.UserID) bool {
+		return c.s.Services[chat].RollsBack(chatSpec(program).Default(), by)
+	}
+	expect.Equal(t, "without an update", rollsBack("v1", "ann"), false)
+	c.applyChat(chatSpec("v2"))
+	expect.Equal(t, "its author, another user, another spec",
+		[]bool{rollsBack("v1", "ann"), rollsBack("v1", "kim"), rollsBack("v3", "ann")}, []bool{true, false, false})
+	c.restartChat()
+	expect.Equal(t, "after a restart", rollsBack("v1", "ann"), false)
 }

@@ -118,3 +118,14 @@ func TestAnUnpluggedASICCanBeForgotten(t *testing.T) {
 		expect.Equal(t, name+": listed once it answers", len(c.s.CompleteDevices(hostedNode())), 1)
 	}
 }
+
+func TestAnOutageIsCountedOnceForAGuaranteeOfSeveralPlaces(t *testing.T) {
+	c := founded(t, trainingProfile, `{kind: Tenant, name: acme, guarantee: 5 GPU, prices: [{guaranteed: 1.5 USD/GPU-h}]}`)
+	moved := registration("c", 2)
+	moved.Devices[0].Seat.Hall = "other"
+	c.do(Command{Node: moved})
+	c.awaitFullHour()
+	c.silence("a") // Four of six GPUs remain.
+	c.wait(1)
+	expect.Equal(t, "missed time", c.s.OutagesIn(c.s.Book, november)["acme"].Millis, oneHour)
+}
