@@ -179,3 +179,120 @@ func TestACrashingDeviceJoinsTheIncidentOfItsAvoidedMiner(t *testing.T) {
 	expect.Equal(t, "incidents, and the devices of the first", []any{len(found), found[0].What}, []any{1, "n1/0-1"})
 	expect.Equal(t, "conditions", raisedCodes(f), []string{workload.FaultCrashLoop})
 }
+
+func TestAConditionsStageChoosesItsIncidentAndItsStep(t *testing.T) {
+	explain, release := nextstep.ExplainDevice.On("n1/0"), nextstep.ReleaseDevice.On("n1/0")
+	advice := func(code string) string { return workload.RuleOf(code).Advice }
+	for _, tc := range []struct {
+		fault  string
+		health workload.Health
+		want   []any // kind, code, advice and step
+	}{
+		{workload.FaultLost, workload.OnProbation, []any{Probation, "UNHEALTHY", "nothing: this ends after half an hour of good mining", explain}},
+		{workload.FaultLost, workload.InQuarantine, []any{Quarantined, "UNHEALTHY", "repair it, then release it", release}},
+		{workload.FaultXid, workload.Failing, []any{Failing, "UNHEALTHY", advice(workload.FaultXid), explain}},
+		{workload.FaultFan, workload.Degraded, []any{Failing, "UNHEALTHY", advice(workload.FaultFan), release}},
+		{workload.FaultPayout, workload.Degraded, []any{Payout, "PAYOUT", advice(workload.FaultPayout), nextstep.ListChanges.On("")}},
+		{workload.FaultFanStopped, workload.Healthy, []any{FanStopped, "FAN_STOPPED", advice(workload.FaultFanStopped), explain}},
+	} {
+		f := world(t)
+		reports(f, workload.DeviceCondition{Code: tc.fault, Health: tc.health})
+		i := onlyIncident(t, f)
+		expect.Equal(t, tc.fault+", "+string(tc.health), []any{i.Kind, i.Code, i.Next, i.Step}, tc.want)
+	}
+}
+
+func TestAnOpenIncidentOutlastsItsNodeWithoutACost(t *testing.T) {
+	f := world(t)
+	reports(f, workload.NewCondition(workload.FaultBoard, ""))
+	key := onlyIncident(t, f).Key
+	goOffline(f, now)
+	expect.Equal(t, "incidents if it was not logged", keysOf(f), []string{"not-heard/n1"})
+	logged(f, key, now)
+	found := List(withSuspects(f))
+	i := found[len(found)-1]
+	expect.Equal(t, "the last incident", []any{i.Key, i.Unconfirmed, i.Text, i.Next, i.Cost, i.Shares["n1/0"].Loss}, []any{key, true,
+		"It went offline before this had ended: a hash board is faulty", "bring it back, or check the device", Unpriced, workload.Rate(0)})
+	expect.Equal(t, "its losses", len(LossesIn([]Incident{i})), 0)
+}
+
+func TestEachKindOfQuarantineHasOneStep(t *testing.T) {
+	var d state.Device
+	d.ID = "n1/0"
+	d.AddConditions(workload.NewCondition(workload.FaultErrors, ""))
+	expect.Equal(t, "without a quarantine", QuarantineSteps(&d), nil)
+	for _, code := range []string{workload.FaultLost, workload.FaultMemory, workload.FaultOverheated} {
+		d.AddConditions(workload.DeviceCondition{Code: code, Health: workload.InQuarantine})
+	}
+	expect.Equal(t, "steps", QuarantineSteps(&d), []nextstep.Step{nextstep.ReleaseDevice.On("n1/0").Saying("repair it, then release it"),
+		nextstep.Step{}.Saying("%s", workload.RuleOf(workload.FaultOverheated).Advice)})
+}
+
+func TestAnOutageExplainsOnlyAConditionOfItsOwnTime(t *testing.T) {
+	const failed, detection = now - hour, warmUp
+	unreachable := market.Avoid{Pool: "main", Cause: market.PoolUnreachable, At: failed}
+	noWork := market.Avoid{Pool: "main", Cause: market.PoolGivesNoWork, At: failed}
+	recovered := market.Avoid{Pool: "main", Cause: market.PoolUnreachable, At: failed, Phase: market.Recovered}
+	for name, tc := range map[string]struct {
+		avoid  market.Avoid
+		pool   workload.PoolName
+		code   string
+		since  workload.Instant
+		opened workload.Instant
+		want   bool
+	}{
+		"as old as the outage":           {unreachable, "main", workload.FaultHung, failed, 0, true},
+		"older":                          {unreachable, "main", workload.FaultHung, failed - 1, 0, false},
+		"as old as its incident":         {unreachable, "main", workload.FaultHung, failed - hour, failed - hour, true},
+		"before a pool was blamed":       {noWork, "main", workload.FaultHung, failed - detection, 0, true},
+		"long before that":               {noWork, "main", workload.FaultHung, failed - detection - 1, 0, false},
+		"late, at the same pool":         {unreachable, "main", workload.FaultHung, now, 0, true},
+		"just after it left the pool":    {unreachable, "spare", workload.FaultHung, failed + detection, 0, true},
+		"at its next pool":               {unreachable, "spare", workload.FaultHung, failed + detection + 1, 0, false},
+		"a recovered pool that it left":  {recovered, "spare", workload.FaultHung, failed, 0, false},
+		"a recovered pool that it has":   {recovered, "main", workload.FaultHung, failed, 0, true},
+		"undated, at the same pool":      {unreachable, "main", workload.FaultHung, 0, 0, true},
+		"an undated stop elsewhere":      {unreachable, "spare", workload.FaultHung, 0, 0, false},
+		"undated rejects elsewhere":      {unreachable, "spare", workload.FaultRejected, 0, 0, true},
+		"a fault that no pool can cause": {unreachable, "main", workload.FaultBoard, failed, 0, false},
+		"an avoided miner":               {market.Avoid{Miner: "m", At: failed}, "main", workload.FaultHung, failed, 0, false},
+	} {
+		f := world(t)
+		if tc.opened != 0 {
+			logged(f, "pool-down/main", tc.opened)
+		}
+		edit(f, func(d *state.Device) { d.Work.Pool = tc.pool }, 0)
+		c := workload.NewCondition(tc.code, "")
+		c.Since = tc.since
+		expect.Equal(t, name, newList(f).outageExplains(f.View.Devices.Ref("n1/0"), tc.avoid, c), tc.want)
+	}
+}
+
+func TestAStalledMachineRaisesItsPoolOnlyIfTheLeaderWillNot(t *testing.T) {
+	for name, tc := range map[string]struct {
+		verdict workload.Verdict
+		lasted  workload.Instant
+		want    int
+	}{
+		"it delivers":        {"", hour, 0},
+		"within its start":   {workload.VerdictNothing, warmUp - 1, 0},
+		"beyond that period": {workload.VerdictNothing, warmUp, 1},
+	} {
+		f := world(t)
+		sampling(&f, workload.Sample{Verdict: tc.verdict})
+		reports(f, workload.DeviceCondition{Code: workload.FaultPoolDown, Health: workload.Degraded, Since: now - tc.lasted})
+		expect.Equal(t, name+": incidents", len(keysOf(f)), tc.want)
+	}
+}
+
+func TestABlankMachineNeedsItsAdoptionAndNoPool(t *testing.T) {
+	f := withAccounts(t, 0, workload.PartyOwner)
+	sampling(&f, workload.Sample{})
+	edit(f, func(d *state.Device) {
+		d.Slots = workload.BlankSlots
+		d.Payees = &state.Payees{Protected: true, Wanted: true, Anonymous: true}
+	}, 0)
+	reports(f, workload.NewCondition(workload.FaultPoolDown, ""))
+	f.Sample = func(d state.Device) workload.Sample { return workload.Sample{NoPool: d.ID == "n1/0"} }
+	expect.Equal(t, "incidents", keysOf(f), []string{"unknown-account/n1/unlisted"})
+}

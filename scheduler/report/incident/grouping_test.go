@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -63,4 +64,31 @@ func TestSeverityFollowsTheLoss(t *testing.T) {
 	} {
 		expect.Equal(t, name, List(withSuspects(c.facts))[0].Severity(), c.want)
 	}
+}
+
+func TestAFailingDeviceJoinsTheIncidentOfItsAvoidedMiner(t *testing.T) {
+	f := world(t)
+	edit(f, func(d *state.Device) {
+		d.Use = workload.Use{Kind: workload.Draining}
+		d.Failed = &state.Failure{Kind: state.EventExited, Quit: workload.Quit{Miner: "toy"}}
+		d.Failures = 4
+	}, 0, 1)
+	edit(f, func(d *state.Device) {
+		parked(d)
+		d.Avoids = []market.Avoid{{Miner: "toy", Cause: market.MinerCrashes}}
+	}, 1)
+	i := onlyIncident(t, f)
+	expect.Equal(t, "devices, the loss of the first, and the advice", []any{i.What, i.Shares["n1/0"].Loss, i.Next},
+		[]any{"n1/0-1", workload.Rate(500), "compare its output with its arguments; Sluice tries again as soon as you change the Miner"})
+}
+
+func TestMachinesWithDifferentMessagesAreLocatedWithTheirOwn(t *testing.T) {
+	f := world(t)
+	for slot := range 2 {
+		edit(f, func(d *state.Device) {
+			d.Seat.Address = fmt.Sprint("asic", slot, ".example")
+			d.SetCondition(workload.FaultBoard, fmt.Sprint("board ", slot))
+		}, slot)
+	}
+	expect.Equal(t, "the text", onlyIncident(t, f).Text, "A hash board is faulty: board 0; at asic0.example, asic1.example (board 1)")
 }

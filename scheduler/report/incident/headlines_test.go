@@ -24,3 +24,9 @@ func TestAHeadlineBeginsWithItsSubject(t *testing.T) {
 	expect.Equal(t, "no subject", Incident{Kind: NoLeader}.Headline(), "the cluster has no leader")
 	expect.Equal(t, "an unknown kind", Incident{Kind: "later-kind", What: "rig"}.Headline(), "rig: later kind")
 }
+
+func TestAdviceNamesItsCommandOnce(t *testing.T) {
+	for next, want := range map[string]string{"": "sluice x", "if it is off": "if it is off: sluice x", "run sluice x twice": "run sluice x twice"} {
+		expect.Equal(t, next, Advice(next, "sluice x"), want)
+	}
+}

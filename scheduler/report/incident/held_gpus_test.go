@@ -40,3 +40,18 @@ func TestGPUsThatStayHeldOpenAnIncident(t *testing.T) {
 		expect.Equal(t, name, got, c.want)
 	}
 }
+
+func TestHeldGPUsNameTheJobsThatBlockTheirHolder(t *testing.T) {
+	const text = "Job 2 has kept 9 GPUs from other jobs for over 4 h, and keeps 1 job waiting"
+	const hold = "hold the job until its GPUs are free, with sluice job hold 2"
+	for blockers, want := range map[workload.Figure][]string{
+		{}:                                {text, hold},
+		workload.FigBlockedBy.Of("job 1"): {text + "; it waits for job 1", hold},
+		workload.FigBlockedWithoutLimit.Of("job 1"): {text + "; it waits for job 1, which no time limit ends",
+			"give job 1 a time limit, or " + hold + "; limits.defaultTime of a Tenant gives every new job a limit"},
+	} {
+		l := newList(world(t))
+		l.addHeldGPUs(state.Job{ID: 2, Reason: workload.Why(workload.CodeNoFit, blockers)}, 9, 1)
+		expect.Equal(t, "text and advice", []string{l.found[0].Text, l.found[0].Next}, want)
+	}
+}

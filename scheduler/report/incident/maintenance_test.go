@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -164,5 +165,38 @@ func TestADrainedNodeThatIsOffAlertsNobody(t *testing.T) {
 				t.Errorf("got the incidents %q, want %q", got, tt.want)
 			}
 		})
+	}
+}
+
+func TestANodeThatStaysOffInsteadOfRebootingIsOverdue(t *testing.T) {
+	f := world(t)
+	edit(f, parked)
+	goOffline(f, now-2*hour)
+	n := f.View.Nodes.At("n1")
+	n.Drain = &state.Drain{DrainTerms: state.DrainTerms{Reboot: true}, Step: workload.StepDraining, Since: now.Add(-rebootTimeout)}
+	f.View.Nodes.Put(n.ID, n)
+	expect.Equal(t, "incidents at the timeout", keysOf(f), nil)
+	n.Drain.Since--
+	i := onlyIncident(t, f)
+	expect.Equal(t, "after it", []string{i.Code, i.Text, i.Next}, []string{"MAINTENANCE_OVERDUE",
+		"Node n1 has been offline for more than " + workload.FormatSpan(rebootTimeout) + ", and has not begun its update or reboot",
+		"boot it, or drain it again without --update and --reboot to leave it off"})
+}
+
+func TestAVacatedNodeMayBeOffOrLackItsDriverButNotHaveABrokenGPU(t *testing.T) {
+	f := world(t)
+	f.View.Schema = state.SchemaVersion
+	f.View.Nodes.Put("empty", state.Node{ID: "empty", Drivers: []workload.DriverStatus{{Driver: workload.CheckVacated}}})
+	for _, tc := range []struct {
+		incident Incident
+		want     bool
+	}{
+		{Incident{Node: "empty", Kind: NotHeard}, true},
+		{Incident{Node: "empty", Kind: Driver}, true},
+		{Incident{Node: "empty", Kind: Failing, Key: key(Failing, "empty", workload.FaultDriver)}, true},
+		{Incident{Node: "empty", Kind: Failing, Key: key(Failing, "empty", workload.FaultLost)}, false},
+		{Incident{Node: "n1", Kind: Driver}, false},
+	} {
+		expect.Equal(t, fmt.Sprint(tc.incident.Node, " ", tc.incident.Kind, " ", tc.incident.Key), newList(f).expected(tc.incident), tc.want)
 	}
 }

@@ -1,6 +1,8 @@
 package incident
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -162,5 +164,28 @@ func TestAHotCardIsAdvisedALimitThatItTakes(t *testing.T) {
 		}, 2)
 		found := List(withSuspects(f))[0]
 		expect.Equal(t, "the advice and its command", []string{found.Next, found.Step.Command}, []string{c.next, c.command})
+	}
+}
+
+func TestOnlyHeatFansAndRejectsAreSymptoms(t *testing.T) {
+	got := slices.DeleteFunc(slices.Clone(Kinds), func(k Kind) bool { return !k.OfSymptom() })
+	expect.Equal(t, "kinds", slices.Sorted(slices.Values(got)), []Kind{FanStopped, Hot, RejectedShares})
+}
+
+func TestAnOpenSymptomThatHasGoneNeedsNoAction(t *testing.T) {
+	for _, code := range []string{workload.FaultHotCore, workload.FaultFanStopped} {
+		f := world(t)
+		reports(f, workload.NewCondition(code, ""))
+		logged(f, onlyIncident(t, f).Key, now)
+		sampling(&f, workload.Sample{MilliC: 60_000, Hashrate: 1, FanRPM: 3000, HeatLimits: workload.HeatLimits{Core: 90_000}})
+		i := onlyIncident(t, f)
+		expect.Equal(t, code+": advice and loss", []any{i.Next, i.Shares["n1/0"].Loss}, []any{endsSoon, workload.Rate(0)})
+		expect.Equal(t, code+": it shows the speed of a fan", strings.Contains(i.Text, "3000 rpm"), code != workload.FaultFanStopped)
+	}
+}
+
+func TestRejectsAreCountedEvenIfNoShareWasAccepted(t *testing.T) {
+	for shares, want := range map[[2]int64]string{{0, 3}: "3 of 3 since its miner started", {-1, 3}: "", {3, 0}: ""} {
+		expect.Equal(t, fmt.Sprint(shares), rejectsText(workload.Sample{Accepted: shares[0], Rejected: shares[1]}), want)
 	}
 }
