@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	_ "time/tzdata"
 
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -256,4 +257,81 @@ func BenchmarkPolicyWithTheLongestSchedule(b *testing.B) {
 	for b.Loop() {
 		policy.At(end)
 	}
+}
+
+// wantFault checks that parsing or validation finds a fault in some documents, or none for "".
+func wantFault(t *testing.T, documents, want string) {
+	t.Helper()
+	docs, err := Parse("p.yaml", []byte(scheduleSites+documents))
+	got := ""
+	if err != nil {
+		got = err.Error()
+	} else if issues := Validate(NewSet(docs...)); len(issues) > 0 {
+		got = fmt.Sprint(issues)
+	}
+	if (got == "") != (want == "") || !strings.Contains(got, want) {
+		t.Errorf("%.300s: got the fault %q, want %q", documents, got, want)
+	}
+}
+
+func TestEachStepIsCheckedWithTheTermsBeforeIt(t *testing.T) {
+	const target = "{kind: Target, name: ai, measure: power, use: training, min: 20%, max: 50%, "
+	const whole = "{from: 2030-04-01, use: mining, measure: devices"
+	for documents, want := range map[string]string{
+		target + "from: 2030-04-01, schedule: [{from: 2030-04-01, min: 5%}]}":                     "is not after the target's first day",
+		target + "until: 2030-04-01, schedule: [{from: 2030-04-01, min: 5%}]}":                    "",
+		target + "schedule: [{from: 2030-04-01, max: 30%}, {from: 2030-05-01, min: 40%}]}":        "schedule[1].min: 40% is above max 30%",
+		target + "schedule: [" + whole + "}]}":                                                    "schedule[0]: needs min, max or glide",
+		target + "schedule: [" + whole + ", min: 5%, until: 2030-03-01}]}":                        "schedule[0].until: 2030-03-01 is before from 2030-04-01",
+		target + "schedule: [{from: 2030-04-01, use: coin/X, measure: devices, min: 5%}]}":        `schedule[0].use: there is no Coin named "X"`,
+		"{kind: Tenant, name: a, schedule: [{from: 2030-04-02, borrow: 1 GPU}, {borrow: 1 GPU}]}": "schedule[1]",
+	} {
+		wantFault(t, documents, want)
+	}
+}
+
+func TestAScheduleHasALimitedNumberOfSteps(t *testing.T) {
+	for count, want := range map[int]string{maxSteps: "", maxSteps + 1: "remove those that are over"} {
+		var steps []string
+		for n := range count {
+			steps = append(steps, "{from: "+string(dayOfQuarter(n))+", borrow: 1 GPU}")
+		}
+		wantFault(t, "{kind: Tenant, name: a, schedule: ["+strings.Join(steps, ",\n")+"]}", want)
+	}
+}
+
+const (
+	steppedTarget = "{kind: Target, name: ai, measure: power, use: training, min: 20%, schedule: [{from: 2030-04-01, min: 5%}, {from: 2030-06-01, min: 6%}]}"
+	steppedTenant = "{kind: Tenant, name: nova, guarantee: 9 GPU, schedule: [{from: 2030-04-01, guarantee: 2 GPU}, {from: 2030-05-01, guarantee: 4 GPU}]}"
+)
+
+var aiTarget, novaTenant = Key{KindTarget, "ai"}, Key{KindTenant, "nova"}
+
+func TestRemovingAStepLeavesTheOthersAndTheOriginal(t *testing.T) {
+	set := scheduledPolicy(t, steppedTarget, steppedTenant)
+	for key, later := range map[Key]Date{aiTarget: "2030-06-01", novaTenant: "2030-05-01"} {
+		d, _ := set.Get(key)
+		without, found := d.WithoutStep("2030-04-01")
+		expect.Equal(t, "the days left", []any{without.StepDays(), found}, []any{[]Date{later}, true})
+		same, found := d.WithoutStep("2030-04-02")
+		expect.Equal(t, "without a step that it lacks", []any{same.StepDays(), found}, []any{[]Date{"2030-04-01", later}, false})
+	}
+}
+
+func TestTheComingStepsOfAllDocumentsAreListedByTime(t *testing.T) {
+	set := scheduledPolicy(t, steppedTarget, steppedTenant)
+	may, june := instantOf(t, "2030-04-30T19:00:00Z"), instantOf(t, "2030-05-31T18:30:00Z") // The first site is in Delhi.
+	expect.Equal(t, "just before May", set.StepsAfter(may-1), []Step{{novaTenant, "2030-05-01", may}, {aiTarget, "2030-06-01", june}})
+	expect.Equal(t, "in May", set.StepsAfter(may), []Step{{aiTarget, "2030-06-01", june}})
+	expect.Equal(t, "the next step", []workload.Instant{set.At(may - 1).NextStep(), set.At(june).NextStep()}, []workload.Instant{may, Never})
+	for _, plain := range []*Set{nil, scheduledPolicy(t)} {
+		expect.Equal(t, "without schedules", []any{plain.StepsAfter(0), plain.NextStep()}, []any{[]Step(nil), Never})
+	}
+	rules := Rules{Set: set}.AsOf(may)
+	expect.Equal(t, "the rules of May", []int64{int64(rules.At), int64(rules.Tenant("nova").Guarantee)}, []int64{int64(may), 4})
+}
+
+func TestADiffNamesAStepByItsDay(t *testing.T) {
+	after := scheduledPolicy(t, strings.Replace(steppedTenant, "4 GPU", "5 GPU", 1))
+	expect.Equal(t, "the path", Diff(scheduledPolicy(t, steppedTenant), after)[0].Fields[0].Path, "schedule[2030-05-01].guarantee")
 }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"testing"
+	_ "time/tzdata"
 
 	"github.com/sluice-project/sluice/test/expect"
 )
@@ -62,5 +63,39 @@ func TestWhichSharesGetATotal(t *testing.T) {
 		expect.Equal(t, name+", applied again", written.WithTotals(first, today), first)
 		expect.Equal(t, name+", a year later", written.WithTotals(first, "2027-02-01"), first)
 		expect.Equal(t, name+", the written target", written, targetWithKeys(t, c.written))
+	}
+}
+
+func TestOnlyTheNamesOfDefaultTotalsNeedVersion17(t *testing.T) {
+	for total, want := range map[Total]int{TotalJobGPUs: 17, TotalMiners: 17, TotalWork: 17, TotalRevenue: 17, TotalASICs: 0, TotalCap: 0, "": 0} {
+		expect.Equal(t, string(total), total.Since(), want)
+	}
+}
+
+func TestOnlyMiningIsAShareOfTheMiners(t *testing.T) {
+	wantFault(t, "{kind: Target, name: t, use: training, measure: devices, min: 5%, total: miners}", "miners needs the use mining or a coin")
+}
+
+func TestOnlyADefaultTotalCanBeLeftOut(t *testing.T) {
+	const mining = "use: mining, measure: devices, max: 60%"
+	for keys, want := range map[string]string{"": "", mining + ", total: miners": mining, mining + ", total: asics": mining + ", total: asics"} {
+		written := targetWithKeys(t, keys)
+		expect.Equal(t, keys, written.WithoutDefaultTotal(), targetWithKeys(t, want))
+		expect.Equal(t, "the original", written, targetWithKeys(t, keys))
+	}
+}
+
+func TestSharesWithoutATotalAreListedFromTodayOn(t *testing.T) {
+	target := targetWithKeys(t, "use: mining, measure: devices, max: 60%, schedule: [{from: 2030-04-01, use: mining, measure: power, min: 1kW}, "+
+		"{from: 2030-05-01, use: training, measure: devices, min: 5%}]")
+	for today, want := range map[Date]map[string]string{
+		"2030-03-31": {"total": "mining", "schedule[1].total": "training"},
+		"2030-04-01": {"schedule[1].total": "training"},
+	} {
+		got := map[string]string{}
+		for path, terms := range target.TermsWithoutTotal(today) {
+			got[path] = terms.Use
+		}
+		expect.Equal(t, string(today), got, want)
 	}
 }
