@@ -160,10 +160,13 @@ func (s *StoppedJob) scheduleDrain(within *time.Duration, shortestGrace time.Dur
 
 // addRevocation adds the jobs of a node that is shut out. Checkpoints on its own disk go with it.
 func (a *Action) addRevocation(node workload.NodeID) {
+	removed := *a.after // The log keeps the node until the leases of its jobs have ended.
+	removed.Nodes = a.after.Nodes.Clone()
+	removed.Nodes.Delete(node)
 	for _, stop := range a.add(a.jobsOn(node)...) {
 		j := stop.Job
 		stop.Timing = AtLeaseEnd
-		stop.loseNode(a.after, a.now, a.wall)
+		stop.loseNode(&removed, a.now, a.wall)
 		hasCopy := j.Copies != nil && len(j.Copies.Safe) > 0
 		if slices.Contains(j.CopySources(), node) && !a.before.SharesDir(node, j.Spec.Checkpoint.Dir) && !hasCopy {
 			stop.Outcome = Restarts
