@@ -1,6 +1,7 @@
 package preview
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -20,5 +21,18 @@ func TestAnAccountInCapitalsKeepsItsSlotsUnlessPayoutsAreSigned(t *testing.T) {
 			got = append(got, keepsSlots)
 		}
 		expect.Equal(t, user+" without and with signed payouts", got, want)
+	}
+}
+
+func TestATakeoverReplacesOnlyTheSparesThatSluiceHasWritten(t *testing.T) {
+	order := workload.MineOrder{Endpoints: []string{"stratum+tcp://pool:1"}, Wallet: "me", Restraint: workload.Restraint{KeepsWorker: true, Yields: true}}
+	for _, written := range []bool{false, true} {
+		var d state.Device
+		d.Slots = workload.JoinSlots([]workload.PoolSlot{{Pool: "pool:1", User: "me.1"}, {Pool: "old:1", User: "me.1"}})
+		d.SlotsWritten = written
+		var after deviceOrder
+		after.keepsPayee, after.keepsSlots = compareSlots(&d, &order)
+		expect.Equal(t, fmt.Sprint("written: ", written), takesOverSpares(&deviceOrder{}, &after), written)
+		expect.Equal(t, "a machine that had an order", takesOverSpares(&deviceOrder{Order: Order{Pool: "p"}}, &after), false)
 	}
 }
