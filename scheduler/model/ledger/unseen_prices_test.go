@@ -43,3 +43,16 @@ func TestWorkIsTakenBackAtThePricesOfItsTime(t *testing.T) {
 		expect.Equal(t, name, late.Totals(), prompt.Totals())
 	}
 }
+
+func TestAllWorkIsTakenBackEvenAfterSeveralPrices(t *testing.T) {
+	b := pricedBook()
+	b.Set("n/0", kilowattMiner)
+	for _, price := range []int64{100, 200} { // The book remembers only one former price, and the first was higher.
+		b.Advance(b.At + oneHour/4)
+		before := b.Yields["c"]
+		b.SetYield("c", workload.Hashprice{MicroPerHour: price}, true)
+		b.KeepFormerYield("c", before)
+	}
+	b.SetUnknownSince("n/0", unseenUse, noon)
+	expect.Equal(t, "revenue", b.Totals().Revenue, 0)
+}

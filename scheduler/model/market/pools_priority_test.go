@@ -30,3 +30,21 @@ func TestPriorityOrdersThePoolsOfAScope(t *testing.T) {
 		}
 	}
 }
+
+func TestALastResortComesLastUnlessItLedBeforeTheUpgrade(t *testing.T) {
+	pool := func(name string, fee workload.PPM, lastResort bool) config.Document {
+		return config.Document{Kind: config.KindPool, Name: name, Pool: &config.Pool{Coin: "BTC", Fee: fee, LastResort: lastResort}}
+	}
+	for mayLead, want := range map[bool]string{false: "cab", true: "acb"} {
+		set := config.NewSet(pool("a", 1, true), pool("b", 2, true), pool("c", 3, false)).WithLeadingLastResort(mayLead)
+		var listed, tried string
+		var failed []Avoid
+		for _, d := range RankedPools(set, set.Pool("a")) {
+			next, _ := PoolOf(set, PoolsOf(set, "", workload.Device{ID: "n/0"}, "north", workload.Seat{}, failed...), "BTC")
+			failed = append(failed, Avoid{Pool: next})
+			listed += d.Name
+			tried += string(next)
+		}
+		expect.Equal(t, fmt.Sprint("listed and tried, if it may lead: ", mayLead), []string{listed, tried}, []string{want, want})
+	}
+}
