@@ -67,3 +67,12 @@ func TestANewJobGetsTheDefaultTime(t *testing.T) {
 		expect.Equal(t, name+": tells the script", spec.Run.Env[slurm.VarTimeLimit] != "", c.asks != c.want)
 	}
 }
+
+func TestTheWarningOfADefaultTimeNamesOnlyALongerMaximum(t *testing.T) {
+	const warning = "limits.time: the job ends after 1 h, the default of its tenant"
+	for maximum, want := range map[time.Duration]string{time.Hour: warning, 8 * time.Hour: warning + "; you may ask for up to 8 h"} {
+		s := newScene(t, limited(config.TenantLimits{DefaultTime: time.Hour, MaxTime: maximum}), timeLimit(0))
+		_, warnings := WithDefaultTime(s.view.Rules(), s.change.Spec)
+		expect.Equal(t, "warnings", warnings, []string{want})
+	}
+}

@@ -337,3 +337,31 @@ func TestAParkedDeviceRestsOnlyByADecision(t *testing.T) {
 		expect.Equal(t, string(code)+": as found and resting", [2]bool{a.AsFound, a.Rests}, want)
 	}
 }
+
+func TestAPlanNamesTimedOutAttemptsNewBoardsAndADrainsGrace(t *testing.T) {
+	v := busyNodes(t)
+	v.Jobs.Ref(1).Attempts[0].Reason = workload.Why(workload.CodeTimeLimit)
+	v.Devices.Ref("n2/0").Leaving = 1
+	v.Nodes.Ref("n2").Drain = &state.Drain{DrainTerms: state.DrainTerms{Within: new(time.Hour)}, Step: workload.StepDraining, Deadline: v.Wall.Add(time.Minute)}
+	board := workload.Board{Device: "n2/1", UUID: "new"}
+	v.Boards = []state.BoardChange{{Board: board}}
+	p := planFor(v, "n2")
+	expect.Equal(t, "timed out", p.TimedOut, []workload.AttemptID{{Job: 1, Attempt: 1}})
+	expect.Equal(t, "boards", p.Boards, []workload.Board{board})
+	expect.Equal(t, "the grace of replicas", p.MaxReplicaGrace, time.Minute)
+}
+
+func TestAJobsOrderHasItsFailuresItsFullDrawUnderALooseCapAndALoadForAnOldAgent(t *testing.T) {
+	v := busyNodes(t)
+	j := v.Jobs.Ref(1)
+	j.Failures = 2
+	j.Spec.Replica = &workload.Replica{Serve: &workload.Serve{}}
+	v.Nodes.Ref("n2").Agent = state.Version16
+	for _, id := range j.Attempts[0].Devices {
+		v.Devices.Ref(id).Work = state.Work{PowerCap: 400, LooseCap: true}
+	}
+	order := planFor(v, "n2").Assignments[0].Train
+	expect.Equal(t, "failures", order.Failures, 2)
+	expect.Equal(t, "the watts of its profile", order.Watts, 300)
+	expect.Equal(t, "the load", order.Spec.Replica.Serve.Load, []string{absentMetric})
+}
