@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -161,4 +162,33 @@ func TestANewLeaderCorrectsAnOutdatedRateAtOnce(t *testing.T) {
 		}
 		expect.Equal(t, name, got.Hashrate, c.want)
 	}
+}
+
+func TestAMachineThatRefusesTheLoginIsMeasuredBetweenItsTries(t *testing.T) {
+	for waited, want := range map[time.Duration]*state.Hashing{settleTime - time.Millisecond: nil, settleTime: {Hashrate: 90}} {
+		v := miningView(t, 1)
+		d := v.Devices.Ref("n/0")
+		d.Use = workload.Use{Kind: workload.Draining}
+		d.Failed = &state.Failure{Quit: workload.Quit{Refused: workload.LoginRefused}}
+		var draws Draws
+		var got *state.Hashing
+		for range 3 {
+			for _, c := range draws.Observe(v, noon.Add(waited), showing(workload.Sample{Hashrate: 90, Watts: 200})) {
+				got = c.Drew.Devices[0].Hashing
+			}
+		}
+		expect.Equal(t, fmt.Sprint("after ", waited), got, want)
+	}
+}
+
+func TestWorkIsCreditedToTheSpareThatASampleNamesOrElseToTheLastOne(t *testing.T) {
+	v := miningView(t, 1, `{kind: Pool, name: backup, coin: KAS, endpoints: ["stratum+tcp://backup.example:1"], scheme: FPPS, wallet: w-kas, fee: 9%}`)
+	d := v.Devices.Ref("n/0")
+	var u usage
+	var got []workload.PoolName
+	for _, address := range []string{"backup.example:1", "", "127.0.0.1:3333"} {
+		d.Hashing = new(u.hashingFor(v, d, workload.Sample{Pool: address}, 1))
+		got = append(got, d.Hashing.Spare)
+	}
+	expect.Equal(t, "at the spare, without an address, and at its own pool", got, []workload.PoolName{"backup", "backup", ""})
 }

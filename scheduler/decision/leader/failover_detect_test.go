@@ -2,6 +2,8 @@ package leader
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -308,5 +310,38 @@ func TestAMinerThatWaitsForItsRestartBlamesNoPool(t *testing.T) {
 		c.devices[0].Assigned.Kind, c.devices[0].Use.Kind = workload.Mining, workload.Draining
 		c.takeSamples(noSample)
 		expect.Equal(t, fmt.Sprint("starved miners after ", waited), c.evidence()[0].starved, want)
+	}
+}
+
+func TestAMachineAtOtherPoolsSharesOnlyTheOutageOfALine(t *testing.T) {
+	c, _ := staying(t)
+	d := c.devices[0]
+	d.Avoids = nil
+	keepPoolsAt(d, "elsewhere.example:1")
+	for outage, want := range map[market.Avoid]bool{
+		{Pool: "kas", Cause: market.PoolUnreachable}: true,
+		{Pool: "kas", Cause: market.PoolGivesNoWork}: false,
+		{Pool: "rvn", Cause: market.PoolUnreachable}: false,
+	} {
+		expect.Equal(t, fmt.Sprint(outage.Pool, " ", outage.Cause), c.mayShareOutage(d, outage), want)
+	}
+}
+
+func TestAMachineInOtherHandsSaysNothingOfTheOrderedPool(t *testing.T) {
+	c := checkOn(miningView(t, 3))
+	keepPoolsAt(c.devices[0], "elsewhere.example:1")
+	c.devices[1].SetCondition(workload.FaultContested, "")
+	c.takeSamples(showing(workload.Sample{Hashrate: 1}))
+	expect.Equal(t, "followed devices", slices.Collect(maps.Keys(c.runs)), []workload.DeviceID{"n/2"})
+}
+
+func TestAMinerThatAwaitsItsRestartSoonStopsBlamingItsPool(t *testing.T) {
+	for waited, blames := range map[time.Duration]bool{noWorkAfter - time.Millisecond: true, noWorkAfter: false} {
+		c := checkOn(miningView(t, 1))
+		c.takeSamples(showing(workload.Sample{NoPool: true}))
+		c.devices[0].Use = workload.Use{Kind: workload.Draining}
+		c.now = c.now.Add(waited)
+		c.takeSamples(showing(workload.Sample{}))
+		expect.Equal(t, fmt.Sprint("after ", waited), c.runs["n/0"].noPool != 0, blames)
 	}
 }

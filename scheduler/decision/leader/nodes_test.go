@@ -160,3 +160,9 @@ func TestWhenANodeWasLastHeard(t *testing.T) {
 	n.ResetSilence(9 * time.Second)
 	expect.Equal(t, "after the leader's pause", fmt.Sprint(n.LastHeard("n")), "9s false")
 }
+
+func TestOnlyNodesHeardInThisTermHaveATime(t *testing.T) {
+	silence := func(id workload.NodeID) (time.Duration, bool) { return time.Second, id == "heard" }
+	got := HeardAt([]workload.NodeID{"heard", "never"}, silence, Now{Market: noon, Speed: 10})
+	expect.Equal(t, "at ten times the speed", got, map[workload.NodeID]workload.Instant{"heard": noon - 10_000})
+}
