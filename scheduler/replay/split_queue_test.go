@@ -1,8 +1,11 @@
 package replay
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -27,5 +30,17 @@ func TestTheBatchQueueBackfills(t *testing.T) {
 		if got := jobWork(tt.jobs, []int{4}, 10*hour)[0].margin; got != tt.want {
 			t.Errorf("%s: got %d GPU-hours, want %d", name, got, tt.want)
 		}
+	}
+}
+
+func TestBackfillLooksOnlyAtTheHeadOfTheQueue(t *testing.T) {
+	const hour = workload.HourMillis
+	newJob := func(gpus int, hours int64) batchJob {
+		return batchJob{gpus: gpus, workMillis: hours * hour, limitMillis: hours * hour, placements: []placement{{speed: workload.One, margin: 1, watts: 300}}}
+	}
+	// One of two GPUs is busy to the end, so the wide jobs wait. A GPU-hour earns 1 and takes 300 Wh.
+	for waiting, gpuHours := range map[int]int64{backfillDepth - 1: 10 + 2, backfillDepth: 10} {
+		jobs := slices.Concat([]batchJob{newJob(1, 20)}, slices.Repeat([]batchJob{newJob(2, 1)}, waiting), []batchJob{newJob(1, 2)})
+		expect.Equal(t, fmt.Sprint("behind ", waiting, " jobs"), jobWork(jobs, []int{2}, 10*hour), []groupWork{{workload.Money(gpuHours), 300 * gpuHours}})
 	}
 }

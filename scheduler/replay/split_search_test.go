@@ -172,3 +172,29 @@ func TestTheSplitSearchCanBeInterrupted(t *testing.T) {
 		t.Errorf("got the error %v, want %v", got, want)
 	}
 }
+
+func TestMiningTakesAModelsLastGroupsFirst(t *testing.T) {
+	group := gpuGroup{gpus: make([]workload.DeviceID, 4), mines: true, runsJobs: true}
+	s := SplitSearch{estimator: &splitEstimator{groups: []gpuGroup{group, group, group}}, models: []dualUseModel{{groups: []int{0, 1, 2}}}}
+	expect.Equal(t, "six mining GPUs by group", s.miningByGroup([]int{6}), []int{0, 2, 4})
+}
+
+func TestTheSearchPlaysBothExtremesFirstOnlyUnderAQuota(t *testing.T) {
+	for _, quota := range []bool{false, true} {
+		s := gpuHall(t, []cards{{model: "both", count: 8, speed: 1, usdPerDay: 4.8}}, 1)
+		s.Jobs = []Job{{At: s.From, Spec: workload.Spec{Gang: workload.Gang{GPUs: 3}, Value: workload.Value{Bid: 1e6}}}}
+		search := s.NewSplitSearch()
+		want := []int{8, 5} // The job pays more than mining, so its three GPUs stay free.
+		if quota {
+			search.estimator.spareWh = map[workload.SiteName]int64{"north": 1e9}
+			want = []int{8, 0}
+		}
+		splits, err := search.Next(uninterrupted)
+		expect.NoError(t, err)
+		var got []int
+		for _, split := range splits {
+			got = append(got, len(split))
+		}
+		expect.Equal(t, fmt.Sprint("mining GPUs, with a quota: ", quota), got, want)
+	}
+}
