@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -108,4 +109,8 @@ func TestVisitsToAJob(t *testing.T) {
 			t.Errorf("%s: %v, sent %d", tt.name, err, sent)
 		}
 	}
+}
+
+func TestTheHistoryKeepsACommandAsAShellWouldReadIt(t *testing.T) {
+	expect.Equal(t, "the text", commandText([]string{"echo", "two words"}), "echo 'two words'")
 }

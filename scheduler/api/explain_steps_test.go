@@ -4,8 +4,14 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/explain"
+	"github.com/sluice-project/sluice/scheduler/report/nextstep"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func TestAJobOffersWhatItsStatePermits(t *testing.T) {
@@ -71,4 +77,41 @@ func TestAMemberLearnsTheTotalAndTheCostOfMoreTime(t *testing.T) {
 	answer := ask(&got, "GET", "explain/jobs/"+first.ID, "")
 	expect.Equal(t, "terms of a held job", got, terms{1e6, 3600e3, 0})
 	expect.Equal(t, "offers an extension", strings.Contains(answer, "extend-job"), true)
+}
+
+func TestAWaitForHeldGPUsOrForMemoryHasItsOwnSteps(t *testing.T) {
+	for _, tc := range []struct {
+		why  workload.Reason
+		want []string
+	}{
+		{workload.Why(workload.CodeReserved, workload.FigShortJobs.Of(2*time.Hour)), []string{"sluice job update 1 --time 2h"}},
+		{workload.Why(workload.CodeNodeResources), []string{"sluice node list -o wide", ""}},
+	} {
+		var got []string
+		for _, step := range startSteps(state.New(), state.Job{ID: 1}, explain.JobExplanation{Reasons: []workload.Reason{tc.why}}) {
+			got = append(got, step.Command)
+		}
+		expect.Equal(t, string(tc.why.Code), got, tc.want)
+	}
+	waiting := state.Attempt{Phase: workload.Reserved, AwaitsResources: true, Devices: []workload.DeviceID{"n/0"}}
+	wantParts(t, activeVerdict(waiting, 0), "has freed its memory and CPUs")
+}
+
+func TestAMachineGetsTheStepsThatItsAccountsNeed(t *testing.T) {
+	acme := &state.Hosting{Owner: "acme"}
+	for want, d := range map[string]state.Device{
+		"":                                      {Hosting: acme, Payees: &state.Payees{Checked: true}},
+		nextstep.Allow("acme").Command:          {Hosting: acme, Payees: &state.Payees{}},
+		nextstep.AdoptDevices.On("n/0").Command: {Payees: &state.Payees{Protected: true, Wanted: true}},
+	} {
+		d.ID = "n/0"
+		got := ""
+		for _, step := range deviceSteps(state.New(), d, 0) {
+			got += step.Command
+		}
+		expect.Equal(t, "steps", got, want)
+		g := &sluicev1.Gpu{}
+		addPools(g, &d)
+		expect.Equal(t, "its accounts are unchecked", g.GetAccountsUnchecked(), want == nextstep.Allow("acme").Command)
+	}
 }

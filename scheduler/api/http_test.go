@@ -22,6 +22,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/listeners"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -490,5 +491,15 @@ func TestAllocationOverHTTP(t *testing.T) {
 	}
 	if code, body, _ := s.do("GET", "/allocation?window=soon", "viewer", ""); code != 400 || !strings.Contains(body, "lastweek") {
 		t.Errorf("%d: %s", code, body)
+	}
+}
+
+func TestAProbeMayAcceptAServerWithoutAPolicy(t *testing.T) {
+	s := serve(t)
+	s.state.Revision = 0
+	s.must(state.Command{Noted: &state.DeedNoted{}})
+	for path, want := range map[string]int{"/readyz": http.StatusServiceUnavailable, "/readyz?exclude=policy": http.StatusOK} {
+		got, _, _ := s.do("GET", path, "", "")
+		expect.Equal(t, path, got, want)
 	}
 }

@@ -253,3 +253,27 @@ func measureBatch(b *testing.B, c *sharedCluster, changes []*sluicev1.JobChange)
 		b.ReportMetric(time.Since(began).Seconds()*1000, "audit-ms")
 	}
 }
+
+func TestAChangeThatNeedsARefusedOneIsRefusedWithIt(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "")
+	id := c.submit(c.rita, "name: j")
+	needing := holdChange(id)
+	needing.NeedsPrevious = true
+	results := c.change(c.rita, &sluicev1.ChangeJobsRequest{Changes: []*sluicev1.JobChange{lowerChange("99"), needing, lowerChange(id), needing}})
+	expect.Equal(t, "outcomes", outcomes(results), "not_found not_found ok ok")
+	expect.Equal(t, "refused changes have jobs", results[0].GetJob() != nil || results[1].GetJob() != nil, false)
+	expect.Equal(t, "an accepted one has its document", results[2].GetJob().GetSpecYaml() != "", true)
+	results = c.change(c.rita, &sluicev1.ChangeJobsRequest{Changes: []*sluicev1.JobChange{releaseChange(id)}, WithoutDocuments: true})
+	expect.Equal(t, "a document that was not asked for", results[0].GetJob().GetSpecYaml(), "")
+}
+
+func TestABatchTakesExactlyItsMaximumAndNothingAfterItsCallerHasGone(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "")
+	changes := changesOf(workload.MaxChanges, holdChange)
+	expect.NoError(t, checkBatch(c.View(), changes))
+	wantParts(t, refusal(checkBatch(c.View(), append(changes, holdChange("1")))), "a request takes at most")
+	gone, cancel := context.WithCancel(c.olga)
+	cancel()
+	_, _, err := c.op.(*operator).draftBatch(gone, c.View(), changes)
+	expect.Equal(t, "the error", err, context.Canceled)
+}

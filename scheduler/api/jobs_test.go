@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -347,4 +349,42 @@ func TestAJobWithAModelOutlastsAnElection(t *testing.T) {
 			t.Errorf("%s: got %v, want a wait for the election: %t", name, err, waits)
 		}
 	}
+}
+
+func TestAJobShowsTheStateOfItsCopiesAndItsWarnings(t *testing.T) {
+	v := state.New()
+	v.Data.Bucket = "s3://b"
+	j := state.Job{ID: 1, Phase: workload.Queued, Spec: workload.Spec{Checkpoint: workload.Checkpoint{NoPause: true}},
+		Reports:  &state.ReportedRuns{Stop: workload.CodeCancelled},
+		Attempts: []state.Attempt{{Restored: true, Warnings: []state.Warning{{Node: "n1", Text: "slow"}}}},
+		Copies: &state.Copies{Pairing: state.Pairing{FolderFault: "no room"}, Safe: map[workload.CopyKind]state.Copy{
+			workload.CopyCheckpoint: {SavedAt: 5, Paired: true}, workload.CopyDirectory: {}}}}
+	m := job(v, j)
+	expect.Equal(t, "the doubt and the warning", []string{m.GetUnconfirmed(), m.GetCopyWarning()},
+		[]string{"it was cancelled after the backup", "the folder could not be copied with the newest checkpoint: no room"})
+	expect.Equal(t, "the attempt", []any{m.GetAttempts()[0].GetRestored(), m.GetAttempts()[0].GetWarnings()}, []any{true, []string{"n1: slow"}})
+	step := m.GetSafe()[slices.IndexFunc(m.GetSafe(), func(c *sluicev1.SafeCopy) bool { return c.GetKind() == string(workload.CopyCheckpoint) })]
+	expect.Equal(t, "the checkpoint", []any{step.GetSavedMs(), step.GetPaired()}, []any{int64(5), true})
+
+	pausing, replica := j, j
+	pausing.Spec.Checkpoint.NoPause = false
+	replica.Spec.Replica = &workload.Replica{}
+	got := []bool{m.GetNoPause(), job(v, pausing).GetNoPause(), job(v, replica).GetNoPause(), job(state.New(), j).GetNoPause()}
+	expect.Equal(t, "no pause: the job, one that allows them, a replica, and without a bucket", got, []bool{true, false, false, false})
+}
+
+func TestAJobsDocumentHasTheDefaultTimeOfItsTenant(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "limits: {defaultTime: 3h}")
+	m, err := c.try(c.rita, "name: j")
+	expect.NoError(t, err)
+	wantParts(t, m.GetJob().GetSpecYaml(), "time: 3h")
+	wantParts(t, strings.Join(m.GetWarnings(), "\n"), "the job ends after 3 h")
+}
+
+func TestAJobExceedsAGuaranteeOnlyWithinItsQuota(t *testing.T) {
+	for gpus, want := range map[int]bool{1: false, 2: true, 3: true, 4: false} {
+		spec := workload.Spec{Gang: workload.Gang{GPUs: gpus}}
+		expect.Equal(t, fmt.Sprint(gpus, " GPUs"), exceedsGuarantee(&config.Tenant{Guarantee: 1, Borrow: 2}, spec), want)
+	}
+	expect.Equal(t, "without a quota", exceedsGuarantee(&config.Tenant{}, workload.Spec{Gang: workload.Gang{GPUs: 1}}), true)
 }

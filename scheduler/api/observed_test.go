@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/metering"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -98,4 +99,11 @@ func TestAnExplanationFollowsTheVerdict(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
+}
+
+func TestAShortfallIsNamedOnce(t *testing.T) {
+	d, g := state.Device{}, &sluicev1.Gpu{UsualHashrate: 1000}
+	expect.Equal(t, "without a fault", withDelivery("It mines.", d, g), "It mines. It is below its usual "+workload.FormatHashrate(1000)+".")
+	d.SetCondition(workload.FaultLow, "half its rate")
+	expect.Equal(t, "with one", withDelivery("It mines.", d, g), "It mines. Its fault: half its rate.")
 }

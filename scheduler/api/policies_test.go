@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/metadata"
+
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
@@ -232,5 +234,16 @@ func TestTargetText(t *testing.T) {
 		if got := targetText(c.target, "USD"); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
+	}
+}
+
+func TestAnOlderClientGetsNoDefaultTotal(t *testing.T) {
+	f, op := withUsers(t)
+	f.apply("{kind: Target, name: t, use: mining, measure: devices, max: 60%, total: miners}")
+	for agent, want := range map[string]bool{"sluice/preview-8": false, "curl": true} {
+		ctx := metadata.NewIncomingContext(as(t, "ada", identity.Admin), metadata.Pairs("user-agent", agent))
+		m, err := op.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{Kind: "Target", Name: "t"})
+		expect.NoError(t, err)
+		expect.Equal(t, agent+" gets the total", strings.Contains(m.GetPolicies()[0].GetYaml(), "total: miners"), want)
 	}
 }

@@ -177,3 +177,9 @@ func TestKeysOfFeedsAreMasked(t *testing.T) {
 		}
 	}
 }
+
+func TestAMemberSeesANodesSizeButNotItsAddress(t *testing.T) {
+	m := &sluicev1.ListNodesResponse{Nodes: []*sluicev1.Node{{Id: "n1", Processors: 8, Memory: 9, Address: "n1.example"}}}
+	restrictResponse(m, identity.Caller{}, costFilter{})
+	wantMessage(t, "the node", m.GetNodes()[0], &sluicev1.Node{Id: "n1", Processors: 8, Memory: 9})
+}

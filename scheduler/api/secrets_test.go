@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -64,5 +65,13 @@ func TestSecrets(t *testing.T) {
 	}
 	if _, err := op.DeleteSecret(as(t, "alice", identity.Submitter), &sluicev1.DeleteSecretRequest{Name: "own"}); err != nil || len(f.View().Secrets) != 1 {
 		t.Error(err)
+	}
+}
+
+func TestANameMeansTheOnlyNamesakeWhoHasTheSecret(t *testing.T) {
+	f, _ := withTwoBobs(t)
+	for _, step := range []struct{ sets, want workload.UserID }{{"kim", "bob"}, {"bob~2", "bob~2"}, {"bob", "bob"}} {
+		f.must(state.Command{Secret: &state.SecretChanged{Name: "key", Person: step.sets, Sealed: []byte("x")}})
+		expect.Equal(t, "once "+string(step.sets)+" has it", secretOwner(f.View(), "key", "bob"), step.want)
 	}
 }

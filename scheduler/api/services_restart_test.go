@@ -3,6 +3,12 @@ package api
 import (
 	"strings"
 	"testing"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func TestAChangedSecretNamesItsServicesUntilTheyRestart(t *testing.T) {
@@ -52,4 +58,43 @@ func TestAChangedSecretNamesItsServicesUntilTheyRestart(t *testing.T) {
 	answers("rita", "POST", "secrets/delete", `{"name":"key"}`, 200, `"warnings":[]`)
 	answers("lars", "POST", "secrets/delete", `{"name":"key","tenant":"red"}`, 200, "cannot restart")
 	answers("lars", "POST", "services/chat/restart", "", 409, "has a secret key")
+}
+
+func TestARestartIsCheckedAndPreviewedLikeAnUpdate(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "")
+	const document = "{kind: Service, name: chat, job: {gang: {gpus: 1}, run: {command: [v1], secrets: [key]}, value: {bid: 9 USD/GPU-h}}, serve: {}}"
+	apply := func(program string) *sluicev1.ApplyServiceResponse {
+		m, err := c.op.ApplyService(c.rita, &sluicev1.ApplyServiceRequest{Document: strings.Replace(document, "v1", program, 1)})
+		expect.NoError(t, err)
+		return m
+	}
+	fail := func() {
+		svc := c.View().Services["red/chat"]
+		c.must(state.Command{Scaled: &state.ServiceScaled{Service: "red/chat", Over: svc.Index, Wanted: 1, Result: state.TrialFailed,
+			Reason: workload.Why(workload.CodeUpdateFailed)}})
+	}
+	restart := func(dryRun bool) string {
+		m, err := c.op.RestartService(c.rita, &sluicev1.RestartServiceRequest{Name: "chat", DryRun: dryRun})
+		return strings.Join(m.GetWarnings(), "\n") + refusal(err)
+	}
+	c.must(state.Command{Secret: &state.SecretChanged{Name: "key", Person: "rita", Sealed: []byte("x")}})
+	apply("v1")
+	c.scale()
+	c.scale()
+	m, err := c.op.PreviewStops(c.rita, &sluicev1.PreviewStopsRequest{RestartService: &sluicev1.RestartServiceRequest{Name: "chat"}})
+	expect.NoError(t, err)
+	expect.Equal(t, "when the replica stops", m.GetJobs()[0].GetWhen(), "replaced")
+
+	apply("v2")
+	fail()
+	wantParts(t, restart(true), "the last update has failed, and the restart tries it again")
+	expect.Equal(t, "the outcome of going back", apply("v1").GetOutcome(), "changed")
+	expect.Equal(t, "the warnings of a plain restart", restart(false), "")
+	fail()
+	expect.Equal(t, "those after a failed one", restart(true), "")
+	again := apply("v1")
+	wantParts(t, again.GetOutcome()+": "+strings.Join(again.GetWarnings(), "\n"), "unchanged: ", "the last restart has failed")
+
+	c.must(state.Command{Secret: &state.SecretChanged{Name: "key", Person: "rita"}})
+	wantParts(t, restart(true), "has a secret key")
 }

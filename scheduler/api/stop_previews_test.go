@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -234,5 +235,18 @@ func TestARigsPlanCountsByTheDayAndAssumesNothingInVain(t *testing.T) {
 		if text := line.GetText() + line.GetDetail(); line.GetLabel() == "assumes" || strings.Contains(text, "prices") || strings.Contains(text, "/h") {
 			t.Errorf("got the line %q, want no assumption and no rate per hour", line)
 		}
+	}
+}
+
+func TestAPreviewOfUpdatesBoundsTheJobsThatAreGivenByName(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "")
+	for _, tc := range []struct {
+		id      string
+		updates int
+		refused bool
+	}{{"name", maxPreviewedNames, false}, {"name", maxPreviewedNames + 1, true}, {"1", maxPreviewedNames + 1, false}, {"1", workload.MaxChanges + 1, true}} {
+		updates := slices.Repeat([]*sluicev1.UpdateJobRequest{lowerChange(tc.id).GetUpdate()}, tc.updates)
+		_, err := c.op.PreviewStops(c.olga, &sluicev1.PreviewStopsRequest{UpdateJobs: updates})
+		expect.Equal(t, fmt.Sprint(tc.updates, " updates of job ", tc.id, " are refused"), err != nil, tc.refused)
 	}
 }

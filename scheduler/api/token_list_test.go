@@ -1,0 +1,22 @@
+package api
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+)
+
+func TestAJoinTokenNamesItsIssuerAndItsMachines(t *testing.T) {
+	f, op := withTwoBobs(t)
+	tokens := op.(*operator).tokens(t.Context(), f.View(), func(token *sluicev1.Token) bool { return token.GetId() == "join" })
+	expect.Equal(t, "issued with, and when", []any{tokens[0].GetIssuedWith(), tokens[0].GetCreatedMs()}, []any{"bob-2", int64(f.View().Issuers["join"].At)})
+	expect.Equal(t, "a token for one machine", joinToken(state.Token{UsedBy: "n1"}, 0).GetAdmitted(), []string{"n1"})
+	f.must(state.Command{Token: &state.TokenIssued{ID: "shared", Hash: "h", Role: "node", Uses: 3, Expires: f.Wall().Add(time.Hour)}})
+	for _, name := range []string{"n1", "n2"} {
+		f.must(state.Command{Consume: &state.TokenConsumed{ID: "shared", Hash: "h", Name: name}})
+	}
+	expect.Equal(t, "a shared token", joinToken(f.View().Tokens.At("shared"), 0).GetAdmitted(), []string{"n1", "n2"})
+}
