@@ -12,14 +12,23 @@ func TestWhichASICsMayHashOnWithoutTheirNode(t *testing.T) {
 		edit func(*Device)
 		want bool
 	}{
-		"at rest":            {func(*Device) {}, false},
-		"busy":               {func(d *Device) { d.Busy = true }, true},
-		"ordered to mine":    {func(d *Device) { d.Assigned.Kind = workload.Mining }, true},
-		"disobedient":        {func(d *Device) { d.Defies.Cause = workload.SleepRefused }, true},
-		"watched":            {func(d *Device) { d.Intended = IntentWatched }, true},
-		"watched and asleep": {func(d *Device) { d.Intended = IntentWatched; d.SetCondition(workload.FaultAsleep, "") }, false},
-		"busy, but local":    {func(d *Device) { d.Busy = true; d.Seat.Address = "" }, false},
-		"busy, but offline":  {func(d *Device) { d.Busy = true; d.Use.Kind = workload.Offline }, false},
+		"at rest":         {func(*Device) {}, false},
+		"busy":            {func(d *Device) { d.Busy = true }, true},
+		"ordered to mine": {func(d *Device) { d.Assigned.Kind = workload.Mining }, true},
+		"disobedient":     {func(d *Device) { d.Defies.Cause = workload.SleepRefused }, true},
+		"watched":         {func(d *Device) { d.Intended = IntentWatched }, true},
+		"watched and asleep": {func(d *Device) {
+			d.Intended = IntentWatched
+			d.SetCondition(workload.FaultAsleep, "")
+		}, false},
+		"busy, but local": {func(d *Device) {
+			d.Busy = true
+			d.Seat.Address = ""
+		}, false},
+		"busy, but offline": {func(d *Device) {
+			d.Busy = true
+			d.Use.Kind = workload.Offline
+		}, false},
 	} {
 		asic := asicWith("me.1")
 		asic.Seat.Address = "asic.example"

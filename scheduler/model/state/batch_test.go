@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -166,5 +167,26 @@ func TestTheMembersOfABatchShareOneCheckOfTheBudget(t *testing.T) {
 		}
 		r := c.do(Command{Batch: batch})
 		expect.Equal(t, fmt.Sprint("refused, after another start of the tenant: ", overtaken), []bool{r.Members.Has(0), r.Members.Has(1)}, want)
+	}
+}
+
+func TestABatchAndARemovalForgetEndedJobsBeyondTheLimit(t *testing.T) {
+	for name, end := range map[string]func(*cluster, []workload.JobID) Command{
+		"a batch": func(c *cluster, ids []workload.JobID) Command {
+			return Command{Batch: batchOf(t, c.s, ids, cancelMember)}
+		},
+		"a removal": func(*cluster, []workload.JobID) Command {
+			return Command{UserRemoved: &UserRemoved{User: "alex", CancelJobs: true}}
+		},
+	} {
+		c := clusterWithAlex(t)
+		c.s.Policy = config.NewSet(config.Document{Kind: config.KindCluster, Name: config.ClusterName, Cluster: &config.Cluster{KeepJobs: 2}})
+		var ids []workload.JobID
+		for range 20 {
+			ids = append(ids, c.submitAs("alex"))
+		}
+		expect.Equal(t, "the user's jobs", c.s.BelongingsOf("alex").Jobs, ids)
+		c.do(end(c, ids))
+		expect.Equal(t, "jobs after "+name, c.s.Jobs.Len(), 2)
 	}
 }

@@ -241,7 +241,10 @@ func TestAReplacementLapsesAnHourAfterItsRequestOrItsApproval(t *testing.T) {
 }
 
 func TestANewerRequestForAMachineOrABoardReplacesOneThatWaits(t *testing.T) {
-	const second, third = "02:00:00:00:00:03", "02:00:00:00:00:04"
+	const (
+		second = "02:00:00:00:00:03"
+		third  = "02:00:00:00:00:04"
+	)
 	for request, want := range map[BoardReplaced]int{{Device: "n1/0", MAC: third}: 1, {Device: "n1/1", MAC: newBoard}: 1, {Device: "n1/1", MAC: third}: 2} {
 		c := newBoardCluster(t, board("n1/0", oldBoard, "acme"), boardContract("acme", byMAC(oldBoard)+", "+byMAC(second)))
 		c.lists("n1", board("n1/1", second, "acme"))
@@ -269,4 +272,14 @@ func TestOnlyAWorkingBoardOfTheSameOwnerEndsAReplacementOnAnotherNode(t *testing
 	c.lists("n2", board("n2/0", newBoard, "me"))
 	c.lists("n3", silentBoard(board("n3/0", newBoard, "me")))
 	expect.Equal(t, "replacements, and the machines of n1", []int{len(c.s.Boards), len(c.s.Nodes.At("n1").Devices)}, []int{1, 1})
+}
+
+func TestANewBoardStandsWhereItsNodeLocatesIt(t *testing.T) {
+	old, interim := board("n1/0", oldBoard, "me"), board("n1/1", newBoard, "me")
+	old.Seat.Rack = "r1"
+	interim.Seat.Rack = "r2"
+	c := newBoardCluster(t, old)
+	c.lists("n1", silentBoard(old), interim)
+	c.do(replaceBoard())
+	expect.Equal(t, "the rack", c.device("n1/0").Rack, "r2")
 }

@@ -362,7 +362,11 @@ func TestRepeatedWorkIsBookedForEachAttemptSinceTheRestorePoint(t *testing.T) {
 
 func TestAStepBackTakesAWholeQuietPointOrElseSingleCopies(t *testing.T) {
 	type copies = map[workload.CopyKind]Copy
-	const folder, step, dir = workload.CopyFolder, workload.CopyCheckpoint, workload.CopyDirectory
+	const (
+		folder = workload.CopyFolder
+		step   = workload.CopyCheckpoint
+		dir    = workload.CopyDirectory
+	)
 	newer, paired, older, olderPaired := Copy{At: 2}, Copy{At: 2, Paired: true}, Copy{At: 1}, Copy{At: 1, Paired: true}
 	for name, tc := range map[string]struct{ quiet, want copies }{
 		"a point with a step":      {copies{folder: older, step: olderPaired}, copies{folder: older, step: olderPaired}},
@@ -413,7 +417,11 @@ func TestAFailingUploadAffectsOnlyItsOwnKindOfCopy(t *testing.T) {
 
 func TestTheAgeOfARestorePointIsThatOfTheCopyWhichTheJobWouldUse(t *testing.T) {
 	type copies = map[workload.CopyKind]Copy
-	const folder, step, dir = workload.CopyFolder, workload.CopyCheckpoint, workload.CopyDirectory
+	const (
+		folder = workload.CopyFolder
+		step   = workload.CopyCheckpoint
+		dir    = workload.CopyDirectory
+	)
 	ago := func(minutes int64) Copy { return Copy{At: epochOfTests - workload.Instant(minutes*oneMinute)} }
 	for name, tc := range map[string]struct {
 		safe   copies

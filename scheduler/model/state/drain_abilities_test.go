@@ -26,3 +26,12 @@ func TestADrainNeedsTheCommandsOfAllItsNodes(t *testing.T) {
 	c.register("c", 2) // Its agent has gone back to a release that reports nothing.
 	c.do(drain(DrainTerms{Update: true, Reboot: true}, "a", "c"))
 }
+
+func TestARefusedDrainCountsTheNodesThatLackACommand(t *testing.T) {
+	c := founded(t)
+	for _, node := range []workload.NodeID{"b", "c"} {
+		c.do(Command{Devices: &DevicesChanged{Node: node, Abilities: &workload.MaintenanceAbilities{}}})
+	}
+	drain := &NodesDrained{Nodes: []workload.NodeID{"a", "b", "c"}, DrainTerms: DrainTerms{Update: true, Reboot: true}}
+	c.refuses("node b has no update or reboot command (2 of the 3 nodes lack a command)", Command{Drain: drain})
+}

@@ -314,7 +314,10 @@ func TestOnlyAJobsOwnLongGapEndsItsWork(t *testing.T) {
 }
 
 func TestASilentNodesWorkCountsOnlyUntilItWasLastHeard(t *testing.T) {
-	const seen, unseen = 15 * oneMinute, 15 * oneMinute
+	const (
+		seen   = 15 * oneMinute
+		unseen = 15 * oneMinute
+	)
 	type outcome struct {
 		books  map[workload.UseKind]ledger.Sum
 		target TargetTally
@@ -350,4 +353,15 @@ func TestUnseenWorkForAStrangerEarnsNothing(t *testing.T) {
 		expect.NoError(t, c.tellWork("n1/0", span).Err())
 		expect.Equal(t, user+" earns", c.byUse(span.From)[workload.Mining].Revenue > 0, want)
 	}
+}
+
+func TestWorkSinceANodeWasLastHeardIsTakenBackAtItsFormerPrice(t *testing.T) {
+	c, _ := busyNode(t, SchemaVersion)
+	began := c.at
+	c.pass(15 * oneMinute)
+	heard := c.at
+	c.pass(15 * oneMinute)
+	c.do(Command{Quotes: &QuotesObserved{Observations: []market.Observation{hashprice(1_200_000, c.at)}}})
+	c.do(Command{Silent: &NodesSilent{Nodes: []workload.NodeID{"n1"}, Heard: map[workload.NodeID]workload.Instant{"n1": heard}}})
+	expect.Equal(t, "a quarter of an hour at 1 USD", c.byUse(began)[workload.Mining].Revenue, 250_000)
 }

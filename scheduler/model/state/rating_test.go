@@ -121,3 +121,23 @@ func TestAnUnmeasuredDrawIsEstimatedFromTheHashrate(t *testing.T) {
 	watts, _ := New().Rate(set, &Device{}).Observed(0, -1)
 	expect.Equal(t, "a measured zero", watts, 0)
 }
+
+func TestASerialChainRestsWithoutAnOrderFromVersion17(t *testing.T) {
+	const measures = "{kind: DeviceProfile, model: s19, idle: 20W, measure: true}"
+	for name, tc := range map[string]struct {
+		version         int
+		driver, profile string
+		want            bool
+	}{
+		"a chain":                         {Version17, workload.DriverSerial, hostingSite, false},
+		"a chain before":                  {Version16, workload.DriverSerial, hostingSite, true},
+		"a machine":                       {Version17, workload.DriverNetMiner, hostingSite, true},
+		"one whose profile only measures": {Version17, workload.DriverNetMiner, measures, true},
+		"the same before":                 {Version16, workload.DriverNetMiner, measures, false},
+	} {
+		asic := asicWith("me.1")
+		asic.Driver = tc.driver
+		c := upgraded(t, tc.version, tc.profile).withASIC(asic)
+		expect.Equal(t, name+": it may stay as found", c.s.Rate(c.s.Policy, c.s.Devices.Ref(asic.ID)).MayStayAsFound(), tc.want)
+	}
+}

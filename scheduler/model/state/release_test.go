@@ -101,3 +101,7 @@ func TestAReleaseOfAHealthyDeviceThatWaitsNeedsVersion17(t *testing.T) {
 		}
 	}
 }
+
+func TestAHealthyDeviceThatWaitsForNothingHasNothingToRelease(t *testing.T) {
+	founded(t).refuses("nothing to release", Command{Release: &DeviceReleased{Device: "a/0"}})
+}

@@ -9,7 +9,10 @@ import (
 )
 
 func TestOnlyAReadyReplicaOnANewAgentGivesUpSomeOfItsGrace(t *testing.T) {
-	const grace, unlist = time.Minute, 5 * time.Second
+	const (
+		grace  = time.Minute
+		unlist = 5 * time.Second
+	)
 	for name, tc := range map[string]struct {
 		ready bool
 		agent AgentVersion

@@ -152,3 +152,22 @@ func TestASuccessorInheritsTheHangsInARow(t *testing.T) {
 	c.ended(id, EventStopped, 0, nil)
 	expect.Equal(t, "after a preemption of a ready replica", c.job(id).Hangs, 0)
 }
+
+func TestAReplicaOfANewRevisionIsNotFailingBeforeItHasFailed(t *testing.T) {
+	c := clusterWithChat(t, 1, 1)
+	expect.Equal(t, "it keeps failing", c.s.KeepsFailing(c.s.Jobs.Ref(c.addReplica())), false)
+}
+
+func TestAPreemptionEndsAReadyReplicasFailuresFromVersion17(t *testing.T) {
+	for version, want := range map[int]int{Version16: 1, Version17: 0} {
+		c := upgraded(t, version)
+		id := c.serveAs("ann")
+		c.run(id, "a/0")
+		c.exitOn("a/0", id)
+		c.run(id, "a/0")
+		c.do(Command{Readiness: &ReadinessChanged{Replicas: []ReplicaReadiness{{AttemptID: workload.AttemptID{Job: id, Attempt: 2}, Ready: true}}}})
+		c.stop(id)
+		c.ended(id, EventStopped, 0, nil)
+		expect.Equal(t, fmt.Sprint("failures in version ", version), c.job(id).Failures, want)
+	}
+}

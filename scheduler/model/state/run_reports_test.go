@@ -273,3 +273,21 @@ func TestARankThatFailsAfterTheLossOfAPeerIsNotAtFault(t *testing.T) {
 		expect.Equal(t, fmt.Sprint("failures with a peer lost ", peerEndedAgo, " ms ago"), r.job(job).Failures, want)
 	}
 }
+
+func TestReportsCountOnlyUntilTheNextStartAndLeaveEarlierViewsAlone(t *testing.T) {
+	c := founded(t)
+	job := c.submit("j", 1)
+	r := restore(c)
+	r.returns("a", JobRun{Job: job, Attempt: 1, Epoch: r.later, Gang: onA, StartedAgo: oneHour})
+	expect.Equal(t, "the job's start", r.job(job).Started, r.at-oneHour)
+	before := r.s.View()
+	r.apply(reporting(r.event(EventStopped, "a/0", r.rank(job))))
+	expect.Equal(t, "ends: in an earlier view, and now", []int{len(before.Jobs.At(job).Reports.Ends), len(r.job(job).Reports.Ends)}, []int{0, 1})
+	expect.Equal(t, "the doubt about a run that was seen", r.doubt(job), "")
+
+	r = restore(c)
+	expect.Equal(t, "the doubt after a second restore", r.doubt(job), "it may have run on node a, which is offline")
+	r.returns("a")
+	r.apply(Command{Plan: &Plan{Basis: r.s.Index, Starts: []Start{{Job: job, Devices: r.seats("a/0")}}}})
+	expect.Equal(t, "reports after the next start", r.job(job).Reports, nil)
+}

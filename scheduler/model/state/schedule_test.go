@@ -162,3 +162,14 @@ func TestAPastDateChangesTheLedgerOnlyThroughACorrection(t *testing.T) {
 	expect.Equal(t, "one day of one GPU", acmesTotal(c.s), 36e6)
 	expect.Equal(t, "the ledger", c.guaranteePay(), map[string]workload.Money{"north g1": 36e6})
 }
+
+func TestACorrectionLeavesTheDaysBeforeTheFirstDatedGuaranteeAlone(t *testing.T) {
+	c := founded(t, trainingProfile)
+	_, begins := c.dayAfter(1)
+	second, _ := c.dayAfter(2)
+	c.waitUntil(begins + 48*workload.HourMillis)
+	c.setPolicy(trainingProfile, "{kind: Tenant, name: acme, "+contractPrices+", guarantee: 3 GPU, schedule: [{from: "+string(second)+", guarantee: 1 GPU}]}")
+	span := Backdate{Of: config.Key{Kind: config.KindTenant, Name: "acme"}, From: begins, Until: c.at}
+	c.do(Command{Backdated: &TermsBackdated{Spans: []Backdate{span}, Because: "entered late"}})
+	expect.Equal(t, "one day of one GPU", acmesTotal(c.s), 36e6)
+}

@@ -137,3 +137,12 @@ func TestOnlyTheAuthorOfTheLastGoodRevisionRollsBackToIt(t *testing.T) {
 	c.restartChat()
 	expect.Equal(t, "after a restart", rollsBack("v1", "ann"), false)
 }
+
+func TestARestartTriesAFailedUpdateAgain(t *testing.T) {
+	c := newest(t, "n1")
+	c.readyReplica()
+	c.applyChat(chatSpec("v2"))
+	c.do(c.scaling(ServiceScaled{Wanted: 1, Result: TrialFailed, Reason: workload.Why(workload.CodeUpdate)}))
+	c.restartChat()
+	expect.Equal(t, "failed, on trial", []bool{c.s.Services[chat].UpdateFailed(), c.s.Services[chat].OnTrial()}, []bool{false, true})
+}
