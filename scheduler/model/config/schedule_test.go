@@ -305,7 +305,10 @@ const (
 	steppedTenant = "{kind: Tenant, name: nova, guarantee: 9 GPU, schedule: [{from: 2030-04-01, guarantee: 2 GPU}, {from: 2030-05-01, guarantee: 4 GPU}]}"
 )
 
-var aiTarget, novaTenant = Key{KindTarget, "ai"}, Key{KindTenant, "nova"}
+var (
+	aiTarget   = Key{KindTarget, "ai"}
+	novaTenant = Key{KindTenant, "nova"}
+)
 
 func TestRemovingAStepLeavesTheOthersAndTheOriginal(t *testing.T) {
 	set := scheduledPolicy(t, steppedTarget, steppedTenant)

@@ -8,7 +8,10 @@ import (
 )
 
 func TestNewTermsBecomeAStepOnlyIfOldOnesHoldBeforeThem(t *testing.T) {
-	const today, terms = "2030-04-01", "use: training, measure: power, "
+	const (
+		today = "2030-04-01"
+		terms = "use: training, measure: power, "
+	)
 	for _, tc := range []struct {
 		old, next string
 		steps     int

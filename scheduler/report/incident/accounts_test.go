@@ -111,7 +111,11 @@ func withAccounts(t *testing.T, lasted workload.Instant, parties ...workload.Par
 }
 
 func TestWhenAnAccountRaisesAnIncident(t *testing.T) {
-	const owner, stranger, unlisted = workload.PartyOwner, workload.PartyStranger, workload.PartyUnlisted
+	const (
+		owner    = workload.PartyOwner
+		stranger = workload.PartyStranger
+		unlisted = workload.PartyUnlisted
+	)
 	type parties = []workload.Party
 	device := func(change func(*state.Device)) func(*Facts) { return func(f *Facts) { edit(*f, change, 0) } }
 	sample := func(s workload.Sample) func(*Facts) { return func(f *Facts) { sampling(f, s) } }

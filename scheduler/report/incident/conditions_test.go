@@ -229,7 +229,10 @@ func TestEachKindOfQuarantineHasOneStep(t *testing.T) {
 }
 
 func TestAnOutageExplainsOnlyAConditionOfItsOwnTime(t *testing.T) {
-	const failed, detection = now - hour, warmUp
+	const (
+		failed    = now - hour
+		detection = warmUp
+	)
 	unreachable := market.Avoid{Pool: "main", Cause: market.PoolUnreachable, At: failed}
 	noWork := market.Avoid{Pool: "main", Cause: market.PoolGivesNoWork, At: failed}
 	recovered := market.Avoid{Pool: "main", Cause: market.PoolUnreachable, At: failed, Phase: market.Recovered}
