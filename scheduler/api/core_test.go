@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -37,6 +38,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/store/books"
 	"github.com/sluice-project/sluice/scheduler/store/books/power"
 	"github.com/sluice-project/sluice/scheduler/store/books/trail"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
@@ -543,4 +545,40 @@ func newMetrics(core Core, conf metrics.Config) *metrics.Metrics {
 	conf.Incidents = NewOperator(core, quiet()).Incidents
 	conf.Summary, conf.Services = core.Draws.Summary, core.Services
 	return metrics.New(core, conf)
+}
+
+func TestACallFailsIfItsServerIsBehindOrTheLogRefusesIt(t *testing.T) {
+	synctest.Test(t, callWithoutTheLog) // A server that is behind waits for an election first.
+}
+
+func callWithoutTheLog(t *testing.T) {
+	f, op := withNewBoard(t, "")
+	f.must(state.Command{Bearer: &state.BearerIssued{ID: "ada-1", Name: "ada", Roles: []string{"admin"}}})
+	f.must(state.Command{Bearer: &state.BearerIssued{ID: "kim-1", Name: "kim"}})
+	f.apply("{kind: RoleBinding, name: ada, role: admin, subjects: [ada]}")
+	ada := as(t, "ada", identity.Admin)
+	_, err := op.ApplyService(ada, &sluicev1.ApplyServiceRequest{
+		Document: "{kind: Service, name: chat, job: {gang: {gpus: 1}, run: {command: [x]}, value: {bid: 9 USD/GPU-h}}, serve: {}}"})
+	expect.NoError(t, err)
+	errorOf := func(_ any, err error) error { return err }
+	calls := map[string]func() error{
+		"a board": func() error {
+			return errorOf(op.ReplaceBoard(ada, &sluicev1.ReplaceBoardRequest{Device: "rig/0", Board: "rig/1"}))
+		},
+		"a batch": func() error {
+			return errorOf(op.ChangeJobs(ada, &sluicev1.ChangeJobsRequest{Changes: changesOf(1, holdChange)}))
+		},
+		"a removal":    func() error { return errorOf(op.RemoveUser(ada, &sluicev1.RemoveUserRequest{Name: "kim"})) },
+		"a revocation": func() error { return errorOf(op.RevokeToken(ada, &sluicev1.RevokeTokenRequest{Name: "kim"})) },
+		"a restart":    func() error { return errorOf(op.RestartService(ada, &sluicev1.RestartServiceRequest{Name: "chat"})) },
+	}
+	for _, fault := range []*error{&f.behind, &f.proposeErr} {
+		*fault = workload.Errorf(workload.Exhausted, "the disk is full")
+		for name, call := range calls {
+			expect.Equal(t, name, kindOf(call()), workload.Exhausted)
+		}
+		*fault = nil
+	}
+	f.behind = workload.Errorf(workload.Unavailable, "behind: %w", workload.Errorf(workload.NotLeader, "no leader"))
+	expect.Equal(t, "a batch during an election", kindOf(calls["a batch"]()), workload.NotLeader)
 }

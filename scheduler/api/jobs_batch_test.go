@@ -277,3 +277,19 @@ func TestABatchTakesExactlyItsMaximumAndNothingAfterItsCallerHasGone(t *testing.
 	_, _, err := c.op.(*operator).draftBatch(gone, c.View(), changes)
 	expect.Equal(t, "the error", err, context.Canceled)
 }
+
+func TestABatchsAnswerHasDocumentsWhileItHasRoomAndWithholdsForeignJobs(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "")
+	c.submit(c.rita, "name: own")
+	c.submit(c.bob, "name: foreign")
+	own := c.state.Jobs.At(1)
+	own.YAML = state.TextOf(strings.Repeat("x", maxWholeList+1))
+	c.state.Jobs.Put(own.ID, own)
+	draft := state.NewDraft(c.View(), "rita")
+	draft.Batch.Jobs = []workload.JobID{1, 1, 2}
+	results := []*sluicev1.JobChangeResult{{}, {}, {}}
+	c.op.(*operator).addChangedJobs(c.rita, draft, results, true)
+	got := []bool{results[0].GetDocumentOmitted(), results[1].GetDocumentOmitted(), results[1].GetJob().GetSpecYaml() == ""}
+	expect.Equal(t, "omitted: the first, the second, and its text", got, []bool{false, true, true})
+	wantMessage(t, "the foreign job", results[2].GetJob(), &sluicev1.Job{Id: "2", Withheld: true})
+}

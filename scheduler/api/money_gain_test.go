@@ -1,11 +1,13 @@
 package api
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -32,5 +34,12 @@ func TestAGainIsNoShareOfATinyBaseline(t *testing.T) {
 		if got := totals.GetGainPpm(); got != want {
 			t.Errorf("a baseline of %d: got %d ppm, want %d", baseline, got, want)
 		}
+	}
+}
+
+func TestAReportReachesBackToItsStartWithinItsLimit(t *testing.T) {
+	const running = 100_000 * workload.HourMillis
+	for from, want := range map[int64]int64{0: 0, 1: maxMoneyHours, running - 5*workload.HourMillis: 5 + 2, 2 * running: 1} {
+		expect.Equal(t, fmt.Sprint("hours from ", from), hoursSinceStart(&sluicev1.GetMoneyRequest{FromMs: from}, running, time.UTC), want)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
@@ -249,4 +250,15 @@ func TestAPreviewOfUpdatesBoundsTheJobsThatAreGivenByName(t *testing.T) {
 		_, err := c.op.PreviewStops(c.olga, &sluicev1.PreviewStopsRequest{UpdateJobs: updates})
 		expect.Equal(t, fmt.Sprint(tc.updates, " updates of job ", tc.id, " are refused"), err != nil, tc.refused)
 	}
+}
+
+func TestAStopSaysIfItsRestorePointHasAnOlderFolder(t *testing.T) {
+	ahead := &state.Copies{Pairing: state.Pairing{FolderFault: "no room"}, Safe: map[workload.CopyKind]state.Copy{workload.CopyCheckpoint: {}}}
+	var got []bool
+	for _, stop := range []preview.StoppedJob{
+		{Job: &state.Job{Copies: ahead}, FromStore: true}, {Job: &state.Job{Copies: ahead}}, {Job: &state.Job{}, FromStore: true},
+	} {
+		got = append(got, stoppedJob(stop, time.UTC).GetOlderFolder())
+	}
+	expect.Equal(t, "from the store, from its node, and from a whole point", got, []bool{true, false, false})
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 )
@@ -19,4 +20,11 @@ func TestAJoinTokenNamesItsIssuerAndItsMachines(t *testing.T) {
 		f.must(state.Command{Consume: &state.TokenConsumed{ID: "shared", Hash: "h", Name: name}})
 	}
 	expect.Equal(t, "a shared token", joinToken(f.View().Tokens.At("shared"), 0).GetAdmitted(), []string{"n1", "n2"})
+}
+
+func TestOnlyTheCallersOwnTokenIsCurrent(t *testing.T) {
+	f, op := withUsers(t)
+	ctx := identity.WithCaller(t.Context(), identity.Caller{Name: "ada", TokenID: "ada-2"})
+	current := op.(*operator).tokens(ctx, f.View(), (*sluicev1.Token).GetCurrent)
+	expect.Equal(t, "how many, and which", []any{len(current), current[0].GetId()}, []any{1, "ada-2"})
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -98,4 +99,16 @@ func TestRefusalsOfARevocation(t *testing.T) {
 	_, old := working(t)
 	_, err := old.RevokeToken(ada, &sluicev1.RevokeTokenRequest{Name: "bob", Stolen: true})
 	wantParts(t, refusal(err), "sluice cluster raise")
+}
+
+func TestARepeatedRevocationGetsItsFirstAnswerAlsoBeforeTheRaise(t *testing.T) {
+	f, op := working(t)
+	for name, role := range map[string]string{"ada": "admin", "kim": "viewer"} {
+		f.must(state.Command{Bearer: &state.BearerIssued{ID: name + "-1", Name: name, Roles: []string{role}}})
+	}
+	for range 2 {
+		_, err := op.RevokeToken(as(t, "ada", identity.Admin), &sluicev1.RevokeTokenRequest{Name: "kim", RequestId: "once"})
+		expect.NoError(t, err)
+	}
+	expect.Equal(t, "tokens", slices.Collect(maps.Keys(f.View().Bearers)), []string{"ada-1"})
 }
