@@ -55,6 +55,9 @@ func TestSharesConflictOnlyOverTheDevicesThatTheyCount(t *testing.T) {
 		"ASICs do the mining":            {4, 4, []string{jobs + "min: 100%", mining + "min: 50%, total: miners"}, false},
 		"ASICs are too few":              {4, 4, []string{jobs + "min: 100%", mining + "min: 60%, total: miners"}, true},
 		"ASICs do not count for GPUs":    {4, 4, []string{jobs + "min: 60%", mining + "min: 50%, total: gpus"}, true},
+		"a share of only ASICs":          {0, 4, []string{mining + "min: 60%", mining + "max: 50%, total: asics"}, true},
+		"a cap counts ASICs":             {0, 60, []string{mining + "min: 100%, total: asics"}, true}, // 60 x 200 W
+		"active work is never nothing":   {4, 0, []string{jobs + "max: 40%, of: active", mining + "max: 40%, of: active"}, true},
 		"ASICs run no jobs":              {4, 4, []string{jobs + "min: 50%, total: devices", mining + "min: 10%, total: gpus"}, true},
 		"parking is no way out":          {4, 0, []string{jobs + "min: 60%, of: active", mining + "min: 50%, of: active"}, true},
 		"a few active devices suffice":   {4, 0, []string{jobs + "min: 60%, of: active", jobs + "max: 10%"}, false},

@@ -345,3 +345,13 @@ func TestAMinerThatAwaitsItsRestartSoonStopsBlamingItsPool(t *testing.T) {
 		expect.Equal(t, fmt.Sprint("after ", waited), c.runs["n/0"].noPool != 0, blames)
 	}
 }
+
+func TestOnlyTheDevicesThatWouldChooseAFailingPoolAvoidIt(t *testing.T) {
+	const own = `{kind: Pool, name: own, coin: KAS, endpoints: ["stratum+tcp://127.0.0.1:1"], scheme: FPPS, wallet: w-kas, scope: {node: m}}`
+	c := checkOn(miningView(t, 2, own))
+	c.devices[1].ID = "m/0"
+	c.devices[1].Node = "m"
+	c.runs["n/0"] = &run{pool: "kas", noPool: since(time.Hour)}
+	c.checkPools()
+	expect.Equal(t, "avoided pools: a device of the pool, and one with its own", []int{len(c.devices[0].Avoids), len(c.devices[1].Avoids)}, []int{1, 0})
+}

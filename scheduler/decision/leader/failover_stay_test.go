@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
@@ -69,6 +70,7 @@ func TestADeviceLeavesForABackupPoolOfItsCoinWhateverThePrices(t *testing.T) {
 	const backup = `{kind: Pool, name: backup, coin: KAS, endpoints: ["stratum+tcp://127.0.0.1:1"], scheme: FPPS, wallet: w-kas, fee: 9%}`
 	for documents, want := range map[string]market.AvoidPhase{backup: "", "{kind: Tenant, name: other}": market.Staying} {
 		c, a := staying(t, documents)
+		c.view.Policy.Profile("g1").Switch = &config.Switch{Warmup: time.Hour} // No move repays such a start yet.
 		c.runs["n/0"] = &run{pool: "kas", noPool: since(minOutage)}
 		c.checkStay(0, a)
 		expect.Equal(t, documents, c.devices[0].Avoids[0].Phase, want)

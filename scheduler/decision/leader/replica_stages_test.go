@@ -154,3 +154,13 @@ func TestHowACanaryEndsItsTrial(t *testing.T) {
 		expect.Equal(t, name+": after the trial", result, "")
 	}
 }
+
+func TestACanaryThatFailedAndFindsNoGPUsEndsItsTrialAtOnce(t *testing.T) {
+	v, j, _ := runningJob(t, workload.Spec{Replica: &workload.Replica{Revision: 2, Serve: &workload.Serve{}}})
+	j.Phase = workload.Queued
+	j.Failures = 1
+	svc := state.Service{Revision: 2, Stable: &state.Revision{Number: 1}}
+	result, why := stageClock{}.checkCanary(v, svc, []scaling.Replica{{ID: 1, Canary: true, Stage: scaling.Blocked}}, oneLoan{}, at(0))
+	expect.Equal(t, "the result and its fault", []any{result, why.Text(workload.FigFault)},
+		[]any{state.TrialFailed, "which failed and then found no free GPUs"})
+}

@@ -45,6 +45,7 @@ func TestWhenADrainStopsAReplica(t *testing.T) {
 		drain := &state.NodesDrained{Nodes: []workload.NodeID{"a"}, DrainTerms: state.DrainTerms{Within: &tc.within}}
 		got := serving(t, tc.nodes...).follow(state.Command{Drain: drain})[0]
 		expect.Equal(t, name, []any{got.Timing, got.Within, got.Grace}, tc.want)
+		expect.Equal(t, name+": it finds no room", got.Room == NoRoom, len(tc.nodes) == 1)
 	}
 }
 

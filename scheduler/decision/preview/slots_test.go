@@ -33,6 +33,12 @@ func TestATakeoverReplacesOnlyTheSparesThatSluiceHasWritten(t *testing.T) {
 		var after deviceOrder
 		after.keepsPayee, after.keepsSlots = compareSlots(&d, &order)
 		expect.Equal(t, fmt.Sprint("written: ", written), takesOverSpares(&deviceOrder{}, &after), written)
+		before := deviceOrder{unmanaged: true}
+		after.Order = Order{Use: workload.Use{Kind: workload.Mining}, Pool: "p"}
+		after.process = order
+		if written {
+			expect.Equal(t, "what the machine notices", compareOrders(&before, &after), Difference{Kind: Restart, Setting: otherSpares("p")})
+		}
 		expect.Equal(t, "a machine that had an order", takesOverSpares(&deviceOrder{Order: Order{Pool: "p"}}, &after), false)
 	}
 }

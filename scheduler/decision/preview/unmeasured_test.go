@@ -31,3 +31,25 @@ func TestStoppingAGPUInItsFirstBenchmarkHasNoKnownCost(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherTuningHasNoKnownCostUntilItIsMeasured(t *testing.T) {
+	v := measuredGPU(t, minerFor("kheavyhash"))
+	changed := withDocuments(t, v.Policy, "{kind: DeviceProfile, model: new, idle: 20W, measure: true, tuning: [{powerCap: 150W}]}")
+	p := PlanChange(v, changed, nil, noon, noon)
+	p.CompareOrders(v, changed, nil, nil)
+	expect.Equal(t, "unmeasured", p.Unmeasured, true)
+}
+
+func TestADateHasAKnownCostOnlyAfterTheFirstBenchmarks(t *testing.T) {
+	for _, measured := range []bool{false, true} {
+		v := measuredGPU(t, minerFor("kheavyhash"))
+		if !measured {
+			v.Readings = nil
+		}
+		d := v.Devices.At("n/0")
+		d.Intended = state.IntentTrial
+		v.Devices.Put(d.ID, d)
+		policy := withDocuments(t, v.Policy, "{kind: Target, name: t, use: mining, measure: devices, max: 0%, from: 2026-01-16}")
+		expect.Equal(t, "the cost is known", Ahead{}.Price(v, policy, "t", noon, noon)[0].Target.Cost.Known, measured)
+	}
+}

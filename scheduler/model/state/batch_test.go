@@ -190,3 +190,11 @@ func TestABatchAndARemovalForgetEndedJobsBeyondTheLimit(t *testing.T) {
 		expect.Equal(t, "jobs after "+name, c.s.Jobs.Len(), 2)
 	}
 }
+
+func TestADraftKnowsWhatItsTenantsHaveSpent(t *testing.T) {
+	c := founded(t, "{kind: Tenant, name: default, budget: 100 USD/month}")
+	c.awaitFullHour()
+	c.running(onA) // It pays 1 USD an hour.
+	c.wait(2)
+	expect.Equal(t, "spending", NewDraft(c.s.View(), "ann").View.Book.Spent, map[workload.TenantName]workload.Money{"default": 2e6})
+}
