@@ -253,3 +253,43 @@ func measureBatch(b *testing.B, c *sharedCluster, changes []*sluicev1.JobChange)
 		b.ReportMetric(time.Since(began).Seconds()*1000, "audit-ms")
 	}
 }
+
+func TestAChangeThatNeedsARefusedOneIsRefusedWithIt(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "")
+	id := c.submit(c.rita, "name: j")
+	needing := holdChange(id)
+	needing.NeedsPrevious = true
+	results := c.change(c.rita, &sluicev1.ChangeJobsRequest{Changes: []*sluicev1.JobChange{lowerChange("99"), needing, lowerChange(id), needing}})
+	expect.Equal(t, "outcomes", outcomes(results), "not_found not_found ok ok")
+	expect.Equal(t, "refused changes have jobs", results[0].GetJob() != nil || results[1].GetJob() != nil, false)
+	expect.Equal(t, "an accepted one has its document", results[2].GetJob().GetSpecYaml() != "", true)
+	results = c.change(c.rita, &sluicev1.ChangeJobsRequest{Changes: []*sluicev1.JobChange{releaseChange(id)}, WithoutDocuments: true})
+	expect.Equal(t, "a document that was not asked for", results[0].GetJob().GetSpecYaml(), "")
+}
+
+func TestABatchTakesExactlyItsMaximumAndNothingAfterItsCallerHasGone(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "")
+	changes := changesOf(workload.MaxChanges, holdChange)
+	expect.NoError(t, checkBatch(c.View(), changes))
+	wantParts(t, refusal(checkBatch(c.View(), append(changes, holdChange("1")))), "a request takes at most")
+	gone, cancel := context.WithCancel(c.olga)
+	cancel()
+	_, _, err := c.op.(*operator).draftBatch(gone, c.View(), changes)
+	expect.Equal(t, "the error", err, context.Canceled)
+}
+
+func TestABatchsAnswerHasDocumentsWhileItHasRoomAndWithholdsForeignJobs(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "")
+	c.submit(c.rita, "name: own")
+	c.submit(c.bob, "name: foreign")
+	own := c.state.Jobs.At(1)
+	own.YAML = state.TextOf(strings.Repeat("x", maxWholeList+1))
+	c.state.Jobs.Put(own.ID, own)
+	draft := state.NewDraft(c.View(), "rita")
+	draft.Batch.Jobs = []workload.JobID{1, 1, 2}
+	results := []*sluicev1.JobChangeResult{{}, {}, {}}
+	c.op.(*operator).addChangedJobs(c.rita, draft, results, true)
+	got := []bool{results[0].GetDocumentOmitted(), results[1].GetDocumentOmitted(), results[1].GetJob().GetSpecYaml() == ""}
+	expect.Equal(t, "omitted: the first, the second, and its text", got, []bool{false, true, true})
+	wantMessage(t, "the foreign job", results[2].GetJob(), &sluicev1.Job{Id: "2", Withheld: true})
+}
