@@ -146,3 +146,103 @@ func TestEqualComparesEveryField(t *testing.T) {
 		}
 	}
 }
+
+func TestAConditionOnProbationIsOver(t *testing.T) {
+	for c, want := range map[DeviceCondition]struct{ has, stops bool }{
+		{Code: FaultHung, Health: Degraded}:    {true, true},
+		{Code: FaultHung, Health: OnProbation}: {false, false},
+		{Code: FaultLow, Health: Degraded}:     {true, false},
+		{Code: FaultLow, Health: InQuarantine}: {true, true},
+		{Code: FaultLost, Health: Failing}:     {false, true},
+	} {
+		if has := (Conditions{c}).Has(FaultHung, FaultLow); has != want.has || c.Stops() != want.stops {
+			t.Errorf("%+v: got has %t and stops %t, want %+v", c, has, c.Stops(), want)
+		}
+	}
+}
+
+func TestOneConditionExplainsAnotherByItsRow(t *testing.T) {
+	in := func(code string, health Health) DeviceCondition { return DeviceCondition{Code: code, Health: health} }
+	for _, c := range []struct {
+		effect, cause DeviceCondition
+		want          bool
+	}{
+		{in(FaultLow, Degraded), in(FaultBoard, Degraded), true},
+		{in(FaultBoard, Degraded), in(FaultLow, Degraded), false},
+		{in(FaultLow, Degraded), in(FaultBoard, OnProbation), false},
+		{in(FaultLow, OnProbation), in(FaultBoard, Degraded), false},
+		{in(FaultLow, OnProbation), in(FaultBoard, OnProbation), true},
+		{in("xid-62", OnProbation), in(FaultOverheated, InQuarantine), true},
+		{in("xid-62", Degraded), in(FaultOverheated, InQuarantine), false},
+		{in(FaultHung, Degraded), in(FaultDriver, Failing), true},
+		{in(FaultHung, Degraded), in(FaultThermal, Degraded), false},
+		{in(FaultResetNeeded, Failing), in("xid-79", InQuarantine), true},
+		{in(FaultResetNeeded, Failing), in("xid-13", Degraded), false},
+		{in(FaultResetNeeded, Failing), in(FaultDriver, Failing), false},
+		{in(FaultErrors, Degraded), in(FaultAsleep, Degraded), true},
+		{in(FaultErrors, Degraded), in(FaultContested, Degraded), false},
+	} {
+		if cause, got := (Conditions{c.effect, c.cause}).CauseOf(c.effect); got != c.want || (got && cause != c.cause) {
+			t.Errorf("%+v beside %+v: got the cause %+v, want explained %t", c.effect, c.cause, cause, c.want)
+		}
+	}
+}
+
+func TestAConditionKeepsItsStart(t *testing.T) {
+	const own, earlier, now Instant = 1, 2, 3
+	list := Conditions{{Code: FaultHung, Since: own}, {Code: FaultLow}, {Code: FaultFan}}
+	got := list.Dated(Conditions{{Code: FaultLow, Since: earlier}, {Code: FaultHung, Since: earlier}}, now)
+	if want := (Conditions{{Code: FaultHung, Since: own}, {Code: FaultLow, Since: earlier}, {Code: FaultFan, Since: now}}); !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	if list[1].Since != 0 {
+		t.Errorf("got the shared list %+v, want it unchanged", list)
+	}
+}
+
+func TestPartitioningIsNoFault(t *testing.T) {
+	for _, c := range []struct {
+		codes  []string
+		health Health
+		code   string
+	}{
+		{[]string{FaultPartitioned}, Healthy, ""},
+		{[]string{FaultPartitioned, FaultThermal}, Degraded, FaultThermal},
+		{[]string{FaultMIG}, Failing, FaultMIG},
+	} {
+		var d Device
+		for _, code := range c.codes {
+			d.SetCondition(code, "")
+		}
+		if health, code := d.FaultSummary(); health != c.health || code != c.code {
+			t.Errorf("%q: got %s %q, want %s %q", c.codes, health, code, c.health, c.code)
+		}
+	}
+}
+
+func TestOnlyAUsableGPUIsSlow(t *testing.T) {
+	for codes, want := range map[[2]string]bool{{FaultThermal, FaultDrift}: true, {FaultThermal, FaultLost}: false, {FaultLow, FaultDrift}: false} {
+		var d Device
+		d.AddConditions(NewCondition(codes[0], ""), NewCondition(codes[1], ""))
+		if got := d.Slow(); got != want {
+			t.Errorf("%q: got %t, want %t", codes, got, want)
+		}
+	}
+}
+
+func TestASymptomEndsWithItsCondition(t *testing.T) {
+	var d Device
+	d.AddConditions(NewCondition(FaultHotCore, ""), NewCondition(FaultFanStopped, ""))
+	d.ReplaceConditions(d.Conditions.Without(FaultHotCore))
+	if d.Symptoms != SymptomFanStopped {
+		t.Errorf("got the symptoms %v, want %v", d.Symptoms, SymptomFanStopped)
+	}
+}
+
+func TestOnlyARemedyThatActsHasAWait(t *testing.T) {
+	for remedy, want := range map[Remedy]bool{RemedyNone: false, RemedyIgnore: false, RemedyWarn: false, RemedyReset: true, RemedyRetry: true} {
+		if got := remedy.Waits(); got != want {
+			t.Errorf("%q: got %t, want %t", remedy, got, want)
+		}
+	}
+}

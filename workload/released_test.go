@@ -1,6 +1,9 @@
 package workload
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestTypedFieldsNeedNoWording(t *testing.T) {
 	for name, f := range map[string]Figure{"typed": {Name: "machine", Text: "n1", Role: RoleNode}, "released": FigNode.Of("n1")} {
@@ -20,6 +23,28 @@ func TestTypedFieldsNeedNoWording(t *testing.T) {
 	} {
 		if got := s.Isolates(); got != want {
 			t.Errorf("%s driver: got %+v, want %+v", name, got, want)
+		}
+	}
+}
+
+func TestAReleasedFaultGetsTodaysCodeAndEffect(t *testing.T) {
+	for _, c := range []struct {
+		device Device
+		want   Conditions
+	}{
+		{Device{}, nil},
+		{Device{Health: Degraded}, Conditions{{Code: FaultErrors, Health: Degraded}}},
+		{Device{Health: OnProbation, Code: FaultHot}, Conditions{{Code: FaultOverheated, Health: OnProbation}}},
+		{Device{Health: InQuarantine, Code: FaultLow}, Conditions{{Code: FaultLow, Health: InQuarantine}}},
+		{Device{Health: OnProbation, Code: FaultLost}, Conditions{{Code: FaultLost, Health: OnProbation}}},
+		{Device{Health: Failing, Code: FaultMIG}, Conditions{{Code: FaultMIG, Health: Failing}}},
+		{Device{Health: InQuarantine, Code: FaultMIG, Partitioned: true}, Conditions{{Code: FaultMIG, Health: InQuarantine}}},
+		{Device{Health: Failing, Code: FaultLost, Partitioned: true}, Conditions{{Code: FaultLost, Health: Failing}}},
+		{Device{Health: Healthy, Code: FaultLow}, Conditions{{Code: FaultLow, Health: Degraded}}},
+		{Device{Code: FaultLost}, Conditions{{Code: FaultLost, Health: Failing}}},
+	} {
+		if got := c.device.OpenConditions(); !slices.Equal(got, c.want) {
+			t.Errorf("%q with the code %q: got %+v, want %+v", c.device.Health, c.device.Code, got, c.want)
 		}
 	}
 }

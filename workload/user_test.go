@@ -16,3 +16,15 @@ func TestFoldingChangesExactlyTheCapitals(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestAUserIDMeansOneUser(t *testing.T) {
+	for pair, want := range map[[2]UserID]bool{
+		{"Bob@example.org", UserIDOf("bob@example.org", "")}: true,
+		{"bob", UserIDOf("bob", "bob~2")}:                    false,
+		{"", ""}:                                             false,
+	} {
+		if got := pair[0].Is(pair[1]); got != want {
+			t.Errorf("%q: got %t, want %t", pair, got, want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package filetree
 
 import (
 	"maps"
+	"os"
 	"testing"
 )
 
@@ -32,5 +33,25 @@ func TestAChangedFileDoesNotReplaceItsUnchangedNamesake(t *testing.T) {
 	transfer(t, packer, u)
 	if got, want := list(to), "A=1 a.case-2=changed"; got != want || u.Reused() != 1 {
 		t.Errorf("got %s with %d bytes reused, want %s with 1", got, u.Reused(), want)
+	}
+}
+
+func TestALinkBesideNumberedNamesKeepsAnUnaffectedTarget(t *testing.T) {
+	from := tree(t, "A=1", "a=2", "b=3", "near>./b", "out/X=4", "out/up>../a", "out/x=5")
+	to := tree(t)
+	transfer(t, &Packer{Root: from, Path: "."}, &Unpacker{Root: to, IgnoresCase: true, LocalLinks: true})
+	if got, want := list(to), "A=1 a.case-2=2 b=3 near>./b out/X=4 out/up>../a.case-2 out/x.case-2=5"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestIgnoresCaseAsksTheFolderAndLeavesNoTrace(t *testing.T) {
+	root := tree(t, "README=1")
+	_, err := root.Lstat("readme")
+	if got, want := IgnoresCase(root), err == nil; got != want {
+		t.Errorf("got %t, want %t", got, want)
+	}
+	if entries, err := os.ReadDir(root.Name()); err != nil || len(entries) != 1 {
+		t.Errorf("got %v, %v, want only README", entries, err)
 	}
 }

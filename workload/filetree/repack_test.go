@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -77,5 +78,23 @@ func TestRepackingFillsHoles(t *testing.T) {
 	want, _, _ := repack(dense.Bytes(), dense.Bytes())
 	if got, _, err := repack(sparse.Bytes(), sparse.Bytes()); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("got %d bytes and %v, want the %d of the folder without holes", len(got), err, len(want))
+	}
+}
+
+func TestWithoutASpoolEntriesKeepTheirOrder(t *testing.T) {
+	var p Repacker
+	var out bytes.Buffer
+	must(t, p.List(bytes.NewReader(outputOf("b a"))))
+	must(t, p.Pack(&out, bytes.NewReader(outputOf("b a")), nil))
+	var got []string
+	must(t, eachEntry(&out, func(h *tar.Header, _ io.Reader) error {
+		got = append(got, h.Name)
+		return nil
+	}))
+	if want := []string{".", "b", "a"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if err := p.Pack(io.Discard, bytes.NewReader(outputOf("a b")), nil); !errors.Is(err, ErrChanged) {
+		t.Errorf("another order in the second reading: got %v, want %v", err, ErrChanged)
 	}
 }

@@ -1,6 +1,7 @@
 package filetree
 
 import (
+	"io/fs"
 	"os"
 	"runtime"
 	"slices"
@@ -49,4 +50,45 @@ func testHalfWrittenFiles(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestALogOfTextIsNeverHalfWritten(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only nodes see a file's writers")
+	}
+	for name, c := range map[string]struct {
+		content     string
+		grows, open bool
+	}{
+		"a log":                 {"step 1\n", true, false},
+		"text that is no log":   {"step 1\n", false, true},
+		"a file without a line": {"step 1", true, true},
+		"a binary file":         {"step\x001\n", true, true},
+	} {
+		from := tree(t, "out="+c.content)
+		f, err := from.OpenFile("out", os.O_WRONLY, 0)
+		must(t, err)
+		u := &Unpacker{Root: tree(t)}
+		transfer(t, &Packer{Root: from, Path: ".", MarkUnfinished: true, IsLog: func(fs.FileInfo) bool { return c.grows }}, u)
+		must(t, f.Close())
+		if got := len(u.Open) > 0; got != c.open {
+			t.Errorf("%s: got the unfinished files %q, want some: %t", name, u.Open, c.open)
+		}
+	}
+}
+
+func TestANewRunsShortFileReplacesThatOfAnEarlierRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		started := time.Now().Add(-time.Hour)
+		for copiedAfter, want := range map[time.Duration][]string{-time.Minute: nil, time.Minute: {"log"}} {
+			from, to := tree(t, "log=new"), tree(t, "log="+strings.Repeat("row,", 100))
+			must(t, from.Chtimes("log", time.Now(), time.Now()))
+			must(t, to.Chtimes("log", started.Add(copiedAfter), started.Add(copiedAfter)))
+			u := &Unpacker{Root: to}
+			transfer(t, &Packer{Root: from, Path: ".", MarkUnfinished: true, RunStarted: started}, u)
+			if !slices.Equal(u.Spared, want) {
+				t.Errorf("a copy from %s after the start: got %q spared, want %q", copiedAfter, u.Spared, want)
+			}
+		}
+	})
 }

@@ -2,6 +2,7 @@ package slurm
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -46,5 +47,26 @@ func TestAHeterogeneousJobSaysThatItLosesAPartialRequest(t *testing.T) {
 	got := fmt.Sprint(j.Warnings)
 	if err != nil || !strings.Contains(got, "--mem is missing in some components") || !strings.Contains(got, "--cpus-per-task is missing") {
 		t.Errorf("got %s and the error %v, want a warning for each option", got, err)
+	}
+}
+
+func TestOnlyARequestThatSomeComponentsLackIsLost(t *testing.T) {
+	for options, want := range map[string][]string{
+		"--gpus=1 : --gpus=1":                             nil,
+		"--gpus=1 -c 4 --mem=8G : --gpus=1 -c 4 --mem=8G": nil,
+		"--gpus=1 -c 4 : --gpus=1 -c 4 --mem=8G":          {"--mem"},
+		"--gpus=1 -c 4 --mem=8G : --gpus=1 --mem=8G":      {"--cpus-per-task"},
+		"--gpus=1 --mem=0 : --gpus=1 --mem=8G":            nil,
+	} {
+		j, err := compile(t, "", strings.Fields(options)...)
+		var got []string
+		for _, w := range j.Warnings {
+			if strings.HasPrefix(w.Text, "is missing in some components") {
+				got = append(got, w.Option)
+			}
+		}
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got warnings for %q and the error %v, want them for %q", options, got, err, want)
+		}
 	}
 }
