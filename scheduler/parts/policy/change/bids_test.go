@@ -29,3 +29,17 @@ func TestANewTenantLearnsWhetherItsJobsNeedBids(t *testing.T) {
 		}
 	}
 }
+
+func TestAKnownTenantLearnsOnlyOfAChangedAnswer(t *testing.T) {
+	v := viewWith(t, "{kind: Tenant, name: lab, billing: customer}")
+	for keys, want := range map[string][]string{
+		"lab, billing: customer, fairShare: 2": nil,
+		"lab, billing: internal":               {"Tenant/lab: its jobs need no bid: they pay nothing, and go before mining"},
+		"art, billing: customer":               {"Tenant/art: its jobs need a bid"},
+		"default, fairShare: 2":                nil,
+		"lab, billing: customer, guarantee: 1 GPU, borrow: 1 GPU": {
+			"Tenant/lab: its jobs without a bid pay nothing on its guarantee of 1 GPU, as it has no price for GPUs in use; beyond that, its jobs need a bid"},
+	} {
+		expect.Equal(t, keys, notesAbout(t, v, "{kind: Tenant, name: "+keys+"}", ": its jobs"), want)
+	}
+}

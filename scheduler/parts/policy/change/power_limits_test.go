@@ -1,6 +1,7 @@
 package change
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -55,5 +56,25 @@ func TestACurtailmentNamesItsMarginInANewCluster(t *testing.T) {
 		c := changeTo(t, v, "{kind: Override, name: call, scope: {site: main}, power: {to: 29kW}, reason: grid}")
 		c.noteEstimateMargin(v)
 		expect.Equal(t, "notes", c.Notes, want)
+	}
+}
+
+func TestAStoredPowerLimitBlocksNoOtherChange(t *testing.T) {
+	const profile = "{kind: DeviceProfile, model: card, measure: true, tuning: [{%s}]}"
+	v := viewWith(t, fmt.Sprintf(profile, "device: rig/0, powerLimit: 500W"))
+	for id, model := range map[workload.DeviceID]workload.ModelName{"rig/0": "card", "rig/1": "card", "rig/2": "other"} {
+		v.Devices.Put(id, state.Device{Device: workload.Device{ID: id, Kind: workload.GPU, Model: model, PowerRange: workload.PowerRange{Max: 450}}})
+	}
+	v.Nodes.Put("rig", state.Node{Devices: []workload.DeviceID{"rig/0", "rig/1", "rig/2"}})
+	for entry, refused := range map[string]bool{
+		"device: rig/0, powerLimit: 500W, fan: 50%": false,
+		"device: rig/0, powerLimit: 501W":           true,
+		"device: rig/1, powerLimit: 500W":           true,
+		"device: rig/2, powerLimit: 500W":           false,
+	} {
+		_, err := Parse(v, "", fmt.Sprintf(profile, entry), nil)
+		if (err != nil) != refused {
+			t.Errorf("%s: got %v, want a refusal: %t", entry, err, refused)
+		}
 	}
 }

@@ -3,6 +3,7 @@ package change
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -29,5 +30,18 @@ func TestOnlyATargetThatIsNewAfterTheUpgradeGetsATotal(t *testing.T) {
 		again, err := Parse(s.View(), "target.yaml", file, nil)
 		expect.NoError(t, err)
 		expect.Equal(t, name+": changes of the same file", len(again.Diff), 0)
+	}
+}
+
+func TestATotalIsToldOnceFromTheDayThatItChanges(t *testing.T) {
+	const target = "{kind: Target, name: t, use: mining, measure: devices, of: owned, total: miners, max: 60%%%s}"
+	stored := viewOfGrid(t, fmt.Sprintf(target, ""))
+	const toGPUs = "{from: 2030-03-01, use: mining, measure: devices, of: owned, total: gpus, max: 60%}"
+	for steps, want := range map[string][]string{
+		"{from: 2030-03-01, max: 50%}":             nil,
+		toGPUs + ", {from: 2031-01-01, max: 50%}":  {"Target/t is a share of all GPUs from 2030-03-01"},
+		strings.Replace(toGPUs, "2030", "2026", 1): {"Target/t is a share of all GPUs"},
+	} {
+		expect.Equal(t, steps, notesAbout(t, stored, fmt.Sprintf(target, ", schedule: ["+steps+"]"), "is a share of"), want)
 	}
 }
