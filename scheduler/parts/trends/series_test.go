@@ -1,6 +1,7 @@
 package trends
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"testing"
@@ -196,4 +197,23 @@ func BenchmarkRecording(b *testing.B) {
 			f.Book(func(book *ledger.Book) { r.creditNodes(v, book) })
 		}
 	})
+}
+
+func TestUnwrittenReadingsAreServedAndThenWrittenAtTheStop(t *testing.T) {
+	f := newFleet(t, 1)
+	r := f.start()
+	for ; f.now <= noon.Add(2*uptime.Step); f.now = f.now.Add(sampleEvery) {
+		r.Sample(t.Context())
+	}
+	second := uptime.Span{From: noon.Add(uptime.Step), Until: noon.Add(2 * uptime.Step)}
+	for _, span := range []uptime.Span{{From: noon, Until: second.From}, second} {
+		series, _, err := r.Series(t.Context(), f.store(t), uptime.OfNode("n1"), span, f.now)
+		expect.NoError(t, err)
+		expect.Equal(t, "unwritten steps", series.Starts(), []workload.Instant{span.From})
+	}
+	expect.Equal(t, "written steps before the stop", len(f.series(t, f.start(), uptime.OfNode("n1"))), 0)
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	_ = r.Run(stopped) // It ends with the context's error.
+	expect.Equal(t, "written steps", f.series(t, f.start(), uptime.OfNode("n1")).Starts(), []workload.Instant{noon, second.From})
 }
