@@ -187,3 +187,19 @@ func changesOfUse(at uptime.Span, devices int) (entries []uptime.Entry) {
 	}
 	return entries
 }
+
+func TestEachSubjectKeepsItsOwnWholeReading(t *testing.T) {
+	s := open(t)
+	readings := map[uptime.Subject]uptime.Reading{}
+	for n := range 2 << bucketBits { // Some must share a row.
+		readings[uptime.OfDevice(workload.NewDeviceID("n1", n))] = uptime.Reading{Observed: 1, Means: uptime.Values{float32(n), 2, 3, 4}, Peak: 5, Revenue: 6,
+			Energy: 7}
+	}
+	expect.NoError(t, s.AddSeries(t.Context(), uptime.Batch{start: readings}))
+	for subject, want := range readings {
+		got, step, err := s.Series(t.Context(), subject, minutes(0, 5), start.Add(dayKept))
+		expect.NoError(t, err)
+		expect.Equal(t, "step", step, uptime.Step)
+		expect.Equal(t, "series", got, uptime.Series{start: want})
+	}
+}
