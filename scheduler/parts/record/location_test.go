@@ -3,6 +3,7 @@ package record
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"maps"
@@ -17,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/store/backup"
 	"github.com/sluice-project/sluice/scheduler/store/backup/place"
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/test/expect"
@@ -164,5 +166,39 @@ func TestABucketGetsOneWriteAndAHangIsReported(t *testing.T) {
 		if faults := c.faults(); len(faults) != 1 || !strings.Contains(faults[0], "has not answered") {
 			t.Errorf("got the faults %q, want one about the missing answer", faults)
 		}
+	})
+}
+
+func TestALocationShowsTheNewestBackupOfItsSeriesAndKeepsTheTestFilesOfOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const id = "0123456789ab"
+		shared, now := newMount(t), time.Now()
+		drill := backup.Name{Cluster: "c", Taken: now, ClusterID: id, Restored: now.Unix()}
+		newest := backup.Name{Cluster: "c", Taken: now.Add(-time.Hour), ClusterID: id}
+		future := backup.Name{Cluster: "c", Taken: now.Add(time.Hour), ClusterID: id}
+		ofDrill := fmt.Sprintf(".sluice-test-%s-%d-s1", id, drill.Restored)
+		for _, file := range []string{drill.String(), newest.String(), future.String(), ofDrill, ".sluice-test-" + id + "-7-s1",
+			".sluice-test-" + id + "-0-gone"} {
+			expect.NoError(t, shared.Write(t.Context(), file, strings.NewReader("")))
+		}
+		c := &testedCluster{services: map[string]*Service{}}
+		c.start(t, "s1", "/backup", shared)
+		synctest.Wait()
+		expect.Equal(t, "newest backup", c.members()["s1"].backups().GetLocation().GetNewestMs(), newest.Taken.UnixMilli())
+		files, err := shared.List(t.Context(), ".")
+		expect.NoError(t, err)
+		expect.Equal(t, "test files", files, []string{".sluice-test-" + id + "-0-s1", ofDrill})
+	})
+}
+
+func TestATestFileThatCannotBeReadIsAFaultOfItsOwn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &testedCluster{services: map[string]*Service{}}
+		shared := newMount(t)
+		c.start(t, "s1", "/backup", &backupRig{Place: shared, unreadable: "-s2"})
+		c.start(t, "s2", "/backup", shared)
+		time.Sleep(10 * time.Second)
+		expect.Equal(t, "faults", c.faults(), []string{"s1: permission denied"})
+		expect.Equal(t, "refusal of a backup", c.members()["s1"].checkCanBackUp(), nil)
 	})
 }
