@@ -1,8 +1,14 @@
 package authority
 
 import (
+	"context"
+	"errors"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"github.com/sluice-project/sluice/scheduler/auth/login"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 )
@@ -28,4 +34,37 @@ func TestAReleasedServerHasTheNameThatItAnnounces(t *testing.T) {
 	v.Servers = map[string]state.ServerAnnounced{"s1": {GRPC: "s1.example.org:7070"}, "s2": {GRPC: "192.0.2.2:7070"}}
 	expect.Equal(t, "s1", namesOf(v).ownNames(v, "s1"), []string{"s1.example.org"})
 	expect.Equal(t, "s2", namesOf(v).ownNames(v, "s2"), nil)
+}
+
+func TestAServerRecordsItsNamesOnceItHasStartedAndAsksDNSUntilItAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newLoneLog(t, &login.Provider{URL: "https://login.example"})
+		former, err := nameRecord{Names: []string{"gone.example"}, Own: map[string][]string{"gone": {"gone.example"}}}.command()
+		expect.NoError(t, errors.Join(err, g.state.Apply(2, former).Err()))
+		var lookups atomic.Int32
+		g.service.keys.conf.FullName = func(context.Context) string { return map[int32]string{2: "full.example"}[lookups.Add(1)] }
+		certified := func() []string { return validNames(namesIn(g.service.keys.cred.Leaf())) }
+		g.starting.Store(true)
+		g.run(t)
+		expect.Equal(t, "certificate while it starts", certified(), []string{"s1.example"})
+		expect.Equal(t, "record while it starts", namesOf(g.View()).Names, []string{"gone.example"})
+
+		g.starting.Store(false)
+		time.Sleep(lookupEvery / 2)
+		expect.Equal(t, "certificate", certified(), []string{"gone.example", "login.example", "s1.example", "s2.example"})
+		time.Sleep(2 * lookupEvery)
+		expect.Equal(t, "own names", namesOf(g.View()).Own, map[string][]string{"s1": {"full.example", "login.example", "s1.example"}})
+		expect.Equal(t, "lookups", lookups.Load(), 2)
+		expect.Equal(t, "writes", g.View().Index-2, 2)
+	})
+}
+
+func TestARestartKeepsTheClustersNamesUntilTheLogIsRead(t *testing.T) {
+	conf := Config{ID: "s1", Dir: t.TempDir(), Bootstrap: true, Advertise: "former.example"}
+	_, err := OpenKeys(conf)
+	expect.NoError(t, err)
+	conf.Advertise = "new.example"
+	keys, err := OpenKeys(conf)
+	expect.NoError(t, err)
+	expect.Equal(t, "names", validNames(keys.hosts()), []string{"former.example", "new.example"})
 }
