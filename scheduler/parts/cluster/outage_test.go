@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"log/slog"
 	"testing"
 	"time"
@@ -81,5 +82,22 @@ func TestAStopIsOrderlyOnlyIfALeaderWasAtWork(t *testing.T) {
 		restarted := &Service{Env: env}
 		restarted.loadLastLed()
 		expect.Equal(t, what, restarted.lastLed.newest(), want)
+	}
+}
+
+func TestALeaderLogsTheOutageThatItEndsOnce(t *testing.T) {
+	t.Parallel()
+	s, m := newDatedServer(t, 0)
+	elect(t, s)
+	now := moment{Wall: m.View().Wall}
+	ago := func(d time.Duration) moment { return moment{Wall: now.Wall.Add(-d)} }
+	outage := sighting{moment: ago(minOutage)}
+	for _, last := range []sighting{{}, {moment: ago(minOutage - time.Millisecond)}, {ago(minOutage), true}, outage, outage} {
+		s.lastLed.last = last
+		expect.Equal(t, fmt.Sprintf("done with %+v", last), s.logOutage(t.Context(), now), true)
+	}
+	got := m.View().Outages
+	if len(got) != 1 || got[0].From != outage.Wall || got[0].Until != now.Wall {
+		t.Errorf("got the outages %+v, want one from %d until %d", got, outage.Wall, now.Wall)
 	}
 }
