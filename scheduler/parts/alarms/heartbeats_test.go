@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/connect/notify"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func heartbeat() notify.Receiver {
@@ -48,4 +49,19 @@ func TestAHeartbeatWaitsForTheUpgrade(t *testing.T) {
 	d.st.Schema = state.Version16
 	_, err := d.Set(t.Context(), "", heartbeat(), 0)
 	refusedWith(t, "heartbeat", err, "17")
+}
+
+func TestAHeartbeatHasOneCallUnderWayAndAnEditIsTriedAtOnce(t *testing.T) {
+	o := newOffice(t)
+	o.route = notify.Route{Heartbeat: "https://hc.example.org/key", Every: time.Hour}
+	o.elect()
+	calls := o.box.dueHeartbeats(o.wall)
+	later := o.wall.Add(2 * time.Hour)
+	expect.Equal(t, "calls beside one that hangs", len(o.box.dueHeartbeats(later)), 0)
+	expect.Equal(t, "accepted calls", o.box.heartbeatTimes(), map[string]workload.Instant{})
+	o.box.recordResult(calls[0], nil, o.wall)
+	expect.Equal(t, "calls within the period", len(o.box.dueHeartbeats(o.wall.Add(time.Minute))), 0)
+	o.route.Every = 2 * time.Hour
+	o.box.configure(&notify.Config{To: []notify.Route{o.route}}, o.st.View())
+	expect.Equal(t, "calls after an edit", len(o.box.dueHeartbeats(o.wall.Add(time.Minute))), 1)
 }
