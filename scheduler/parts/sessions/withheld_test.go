@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -18,5 +19,17 @@ func TestStrippedVersionsWaitForTheRaise(t *testing.T) {
 	w.update("n1", full, full)
 	if got := w.devices(); len(got) != 0 {
 		t.Errorf("after the raise: got %+v, want none", got)
+	}
+}
+
+func TestEveryStrippedFieldWithholdsItsDevice(t *testing.T) {
+	for _, d := range []workload.Device{
+		{Algorithm: "scrypt"}, {Partitioned: true}, {Slots: workload.BlankSlots}, {Symptoms: workload.SymptomHotCore},
+		{Conditions: workload.Conditions{{Code: workload.FaultLow}}},
+	} {
+		d.ID = "n1/0"
+		w := withheld{}
+		w.update("n1", []workload.Device{d}, []workload.Device{{ID: d.ID}})
+		expect.Equal(t, "withheld", w.devices(), []workload.Device{d})
 	}
 }
