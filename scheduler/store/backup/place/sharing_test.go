@@ -114,3 +114,24 @@ func TestAHungCallEndsWithItsContext(t *testing.T) {
 	expect.NoError(t, err)
 	expect.NoError(t, writer.Close())
 }
+
+func TestABucketHasNoGroupAndNoOwners(t *testing.T) {
+	var bucket Place = &Bucket{}
+	expect.Equal(t, "with a group", WithGroup(bucket, "staff"), bucket)
+	expect.NoError(t, CheckAccess(t.Context(), bucket, everything, nil))
+}
+
+func TestACheckCountsEveryEntryAndLeavesUnfinishedFilesAlone(t *testing.T) {
+	private, group := newFolder(t.TempDir()), groupForTest()
+	const unfinished = ".backup" + partSuffix
+	for name, gid := range map[string]int{unfinished: os.Getegid(), "narrow": group, "wide": os.Getegid()} {
+		expect.NoError(t, errors.Join(os.WriteFile(private.path(name), nil, 0o600), os.Chown(private.path(name), -1, gid)))
+	}
+	expect.NoError(t, os.Chmod(private.path("wide"), 0o660))
+	entries := 0
+	expect.NoError(t, CheckAccess(t.Context(), WithGroup(private, strconv.Itoa(group)), everything, func() { entries++ }))
+	expect.Equal(t, "entries", entries, 3)
+	expectMode(t, private.path(unfinished), 0o600, os.Getegid())
+	expectMode(t, private.path("narrow"), 0o660, group)
+	expectMode(t, private.path("wide"), 0o660, group)
+}
