@@ -281,3 +281,22 @@ func TestOperatorsOfAnOldClusterStillCloseMonths(t *testing.T) {
 	expectMessage(t, Authorize("/sluice.v1.Operator/Reprice", operator), "requires the role finance")
 	expect.Equal(t, "with a tenant's token", RightsOf(onlyInRed(ann(Operator)), policy).UsesOperatorFinance(closeMonth), false)
 }
+
+func TestAJobBelongsToAUserAndNotToAName(t *testing.T) {
+	r := RightsOf(Caller{Name: "ann", User: "ann~2", TokenID: "t", Roles: []Role{Submitter}}, config.Rules{Set: config.NewSet()})
+	for job, want := range map[Job]string{
+		{Owner: "ann", User: "ann~2"}: "ann: read true, control true",
+		{Owner: "ann"}:                "another user named ann: read false, control false",
+		{Owner: "bob", Heir: "ann~2"}: "bob: read true, control false",
+		{Owner: "bob", Heir: "ann"}:   "bob: read false, control false",
+		{}:                            "an unknown owner: read false, control false",
+	} {
+		job.Tenant = workload.DefaultTenant
+		expect.Equal(t, fmt.Sprintf("%+v", job), fmt.Sprintf("%s: read %t, control %t", r.DescribeOwner(job), r.Can(Read, job), r.Can(Control, job)), want)
+	}
+}
+
+func TestHighestRolesLeaveOutThoseThatOthersCover(t *testing.T) {
+	expect.Equal(t, "an admin", HighestRoles([]Role{Viewer, Admin, Operator}), []Role{Admin})
+	expect.Equal(t, "a submitter", HighestRoles([]Role{Viewer, Submitter, Submitter}), []Role{Submitter})
+}

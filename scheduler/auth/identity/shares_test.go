@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -127,4 +128,24 @@ func TestABatchCountsAsItsSingleCalls(t *testing.T) {
 	}
 	_, err = g.takeCall(rita, "/sluice.v1.Operator/HoldJob", now)
 	expect.Equal(t, "the kind of a single call's error after the batches", workload.KindOf(err), workload.Exhausted)
+}
+
+func TestABatchIsSpentOnlyBehindAGuardAndCountsEachCancelledName(t *testing.T) {
+	docs, err := config.Parse("tenants.yaml", []byte("{kind: Tenant, name: red, limits: {changes: 2}}"))
+	expect.NoError(t, err)
+	guarded := context.WithValue(t.Context(), guardKey{}, &Guard{Tokens: policyShelf{policy: config.NewSet(docs...)}})
+	rita := Caller{Name: "rita", TokenID: "rita", Roles: []Role{Submitter}, Tenants: []workload.TenantName{"red"}}
+	names := func(n int) *sluicev1.ChangeJobsRequest {
+		return &sluicev1.ChangeJobsRequest{Changes: slices.Repeat([]*sluicev1.JobChange{{Cancel: &sluicev1.CancelJobRequest{Id: "train"}}}, n)}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		expect.NoError(t, SpendBatch(WithCaller(t.Context(), rita), names(3)))
+		expect.NoError(t, SpendBatch(WithCaller(guarded, ann(Operator)), names(3)))
+		expect.NoError(t, SpendBatch(WithCaller(guarded, rita), names(2)))
+		for n, want := range map[int]string{1: "submit many jobs as one array", 2: "no job was changed; try again in", 3: "change fewer jobs at a time"} {
+			if got := workload.NextOf(SpendBatch(WithCaller(guarded, rita), names(n))); !strings.HasPrefix(got, want) {
+				t.Errorf("%d more names: got the next step %q, want %q", n, got, want)
+			}
+		}
+	})
 }
