@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/connect/notify/notifytest"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func TestAHeartbeatReadsTheServicesAnswer(t *testing.T) {
@@ -93,4 +94,35 @@ func TestAMessageFollowsAGroupToItsSupergroup(t *testing.T) {
 	expect.NoError(t, r.Check())
 	expect.Equal(t, "default interval", r.Every, time.Minute)
 	expect.NoError(t, Sender{}.Send(t.Context(), r.Entry(), TestMessage(r.Entry(), time.Now())))
+}
+
+func TestAHeartbeatInTheFileStandsAlone(t *testing.T) {
+	const address = "https://hc.example.org/key"
+	for _, r := range []Route{{Telegram: &Telegram{}}, {As: asText}, {Mail: []string{"ops@example.org"}}, {Owners: true}, {Domain: "example.org"},
+		{From: "a@example.org"}} {
+		r.Heartbeat = address
+		says(t, fmt.Sprintf("%+v", r), r.check(), "an entry of its own")
+	}
+	says(t, "no URL", (&Route{Heartbeat: "hc.example.org"}).check(), "heartbeat: ")
+
+	c, err := read(t, fmt.Sprintf("to: [{heartbeat: '%s'}, {heartbeat: '%[1]s2', every: %s}]", address, minInterval))
+	expect.NoError(t, err)
+	var shown []Receiver
+	for _, r := range c.Routes() {
+		shown = append(shown, r.Shown())
+	}
+	expect.Equal(t, "receivers", shown, []Receiver{{Kind: KindHeartbeat, Every: defaultHeartbeat}, {Kind: KindHeartbeat, Every: minInterval}})
+}
+
+func TestAHeartbeatsStatusChoosesItsAdvice(t *testing.T) {
+	for status, want := range map[int]string{
+		http.StatusTooManyRequests: "choose a longer time between calls",
+		http.StatusBadGateway:      webhookAdvice(Route{}, http.StatusBadGateway),
+		http.StatusForbidden:       "copy the URL again",
+	} {
+		if got := workload.NextOf(readHeartbeatReply(status, nil)); !strings.HasPrefix(got, want) {
+			t.Errorf("%d: got %q, want %q", status, got, want)
+		}
+	}
+	expect.Equal(t, "JSON without a verdict", readHeartbeatReply(http.StatusOK, []byte(`{"status":"up"}`)), nil)
 }

@@ -163,3 +163,79 @@ func TestNetworkFailuresAreExplained(t *testing.T) {
 		expect.Equal(t, want+" shows the URL", strings.Contains(err.Error(), "MARKER"), false)
 	}
 }
+
+func TestWhichReceiversEarlierServersCannotServe(t *testing.T) {
+	for _, c := range []struct {
+		receiver Receiver
+		want     bool
+	}{
+		{Receiver{Kind: KindWebhook, Format: asJSON}, false},
+		{Receiver{Kind: KindWebhook, Format: " text"}, true},
+		{Receiver{Kind: " heartbeat"}, true},
+		{Receiver{Kind: KindMail, OAuthURL: " "}, false},
+		{Receiver{Kind: KindMail, OAuthURL: "https://login.example.org/token"}, true},
+	} {
+		expect.Equal(t, fmt.Sprintf("%+v", c.receiver), c.receiver.NeedsVersion17(), c.want)
+	}
+}
+
+func TestAHeartbeatWithAnotherURLHasOtherReaders(t *testing.T) {
+	former := Receiver{Name: "pulse", Kind: KindHeartbeat, Secret: "https://hc.example.org/key", Serial: "first"}
+	for secret, same := range map[string]bool{"": true, former.Secret: true, "https://hc.example.org/other": false} {
+		got, err := Receiver{Name: "pulse", Kind: KindHeartbeat, Secret: secret}.Replacing(former)
+		expect.NoError(t, err)
+		expect.Equal(t, "same serial with the URL "+secret, got.Serial == former.Serial, same)
+	}
+}
+
+func TestAStoredSecretGoesToNoOtherPlace(t *testing.T) {
+	former := Receiver{Name: "mail", Kind: KindMail, Secret: "key", To: []string{"ops@example.org"}, From: "sluice@example.org",
+		Server: "mail.example.org:587", User: "sluice", OAuthURL: "https://login.example.org/token", OAuthClient: "app"}
+	for field, edit := range map[string]func(*Receiver){
+		"kind":      func(r *Receiver) { r.Kind = KindWebhook },
+		"api":       func(r *Receiver) { r.API = "https://api.example.org" },
+		"server":    func(r *Receiver) { r.Server = "other.example.org:587" },
+		"user":      func(r *Receiver) { r.User = "other" },
+		"oauth_url": func(r *Receiver) { r.OAuthURL = "https://other.example.org/token" },
+	} {
+		edited := former
+		edited.Secret = ""
+		edit(&edited)
+		_, err := edited.Replacing(former)
+		says(t, "another "+field, err, "must be given again")
+	}
+}
+
+func TestAnOAuthLoginNeedsASafeAddressAClientAndAUser(t *testing.T) {
+	for _, c := range []struct{ address, client, user, want string }{
+		{"https://login.example.org/token", "app", "sluice", ""},
+		{"http://localhost/token", "app", "sluice", ""},
+		{"http://login.example.org/token", "app", "sluice", "the https address"},
+		{"https://login.example.org/token?key=1", "app", "sluice", "the https address"},
+		{"", "app", "sluice", "the https address"},
+		{"https://login.example.org/token", "", "sluice", "the client's id"},
+		{"https://login.example.org/token", "app", "", "is needed with OAuth"},
+	} {
+		r := Receiver{Kind: KindMail, To: []string{"ops@example.org"}, From: "sluice@example.org", Server: "mail.example.org:587", OAuthURL: c.address,
+			OAuthClient: c.client}
+		if c.user != "" {
+			r.User = c.user
+			r.Secret = "key"
+		}
+		if err := r.Check(); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
+
+func TestAWebhookNamesTheTypeOfItsFormat(t *testing.T) {
+	for format, want := range map[string]string{asText: "text/plain; charset=utf-8", asSlack: jsonType} {
+		service := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			expect.Equal(t, "type of "+format, r.Header.Get("Content-Type"), want)
+		}))
+		r := Receiver{Name: "chat", Kind: KindWebhook, Secret: service.URL, Format: format}
+		expect.NoError(t, r.Check())
+		expect.NoError(t, Sender{}.Send(t.Context(), r.Entry(), TestMessage(r.Entry(), time.Now())))
+		service.Close()
+	}
+}
