@@ -128,3 +128,30 @@ func TestASampleNamesTheEndpointOfAMiningProgram(t *testing.T) {
 	expect.Equal(t, "a GPU's", n.play(time.Minute).sample.Endpoint, "b:2")
 	expect.Equal(t, "an ASIC's", asic().play(time.Minute).sample.Endpoint, "")
 }
+
+func TestWhenAGPUsFanCountsAsStopped(t *testing.T) {
+	type verdict struct{ stopped, mayBeStopped bool }
+	for name, c := range map[string]struct {
+		percent          int64
+		load             workload.PPM
+		milliC           int64
+		hasFan, oneStops bool
+		want             verdict
+	}{
+		"it turns":                   {40, workingLoad, fanNeededAbove, true, false, verdict{}},
+		"its speed is unknown":       {-1, workingLoad, fanNeededAbove, true, false, verdict{false, true}},
+		"one of several stands":      {40, workingLoad, fanDueAbove, false, true, verdict{true, true}},
+		"it is due":                  {0, workingLoad, fanDueAbove, true, false, verdict{true, true}},
+		"it is not due yet":          {0, workingLoad, fanDueAbove - 1, true, false, verdict{false, true}},
+		"the card is idle":           {0, workingLoad - 1, fanDueAbove, true, false, verdict{false, true}},
+		"it has never turned":        {0, workingLoad, fanNeededAbove - 1, false, false, verdict{false, true}},
+		"any card needs one":         {0, 0, fanNeededAbove, false, false, verdict{true, true}},
+		"work leaves the card cool":  {0, workingLoad, fanRestsBelow - 1, true, false, verdict{}},
+		"work leaves the card warm":  {0, workingLoad, fanRestsBelow, true, false, verdict{false, true}},
+		"a cool card without a load": {0, 0, fanRestsBelow - 1, true, false, verdict{false, true}},
+	} {
+		stopped, may := readFan(&workload.Sample{Vitals: &workload.Vitals{FanPercent: c.percent}, Utilisation: c.load, FanStopped: c.oneStops}, c.milliC,
+			c.hasFan)
+		expect.Equal(t, name, verdict{stopped, may}, c.want)
+	}
+}
