@@ -1,6 +1,7 @@
 package serial
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/sluice-project/sluice/workload"
@@ -39,4 +40,14 @@ func FuzzParsePort(f *testing.F) {
 			t.Fatalf("%q reads back as %+v, %v", s, again, err)
 		}
 	})
+}
+
+func TestAPortsClockMustBeOneAtWhichAChipWorks(t *testing.T) {
+	for mhz, valid := range map[int]bool{minMHz - 1: false, minMHz: true, maxMHz: true, maxMHz + 1: false} {
+		text := fmt.Sprint("/dev/ttyACM1,mhz=", mhz)
+		spec, err := ParsePort(text)
+		if (err == nil) != valid || (valid && (spec.MHz != mhz || spec.String() != text)) {
+			t.Errorf("%s: got %+v and %v, want it to be read back: %t", text, spec, err, valid)
+		}
+	}
 }
