@@ -243,3 +243,13 @@ func TestAFreedDeviceThatIsCutOffStartsItsJobLater(t *testing.T) {
 	st.then("persist", CutOff{Devices: []workload.DeviceID{"n1/0"}}, st.plan(plan(6, released)))
 	st.then("persist\nstart j7-a1-s1 [n1/0] epochs [5] until 1h15m0s", CutOff{})
 }
+
+func TestARunningJobTakesOverNewCapsOfItsDevices(t *testing.T) {
+	st, id := runningUnder(t, train(7, 1, 5, 0)[0])
+	next := train(7, 1, 5, 0)
+	next[0].Train.DeviceCaps = map[workload.DeviceID]int64{"n1/0": 250}
+	for serial, want := range []int{1, 0} { // The second plan repeats the caps.
+		expect.Equal(t, "changes of the run", len(effectsOf[Adopt](st.apply(st.plan(plan(uint64(6+serial), next...))))), want)
+	}
+	expect.Equal(t, "caps", st.s.Runs[id].Train.DeviceCaps, next[0].Train.DeviceCaps)
+}

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"testing"
+	"time"
 
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -68,5 +69,53 @@ func TestTheRecordOfAStoppedRun(t *testing.T) {
 		st.apply(Exited{Run: id, Cause: CauseSelf, Code: c.code})
 		expect.Equal(t, name+": cause", st.s.EndedRuns[0].End.Cause, c.cause)
 		expect.Equal(t, name+": stop", st.s.EndedRuns[0].Stop, c.stop)
+	}
+}
+
+func TestTheRecordOfARunHasItsTimesAndNoUsage(t *testing.T) {
+	a := train(7, 2, 5, 0)[0]
+	a.Train.Failures = 1
+	st, id := runningUnder(t, a)
+	want := JobRun{Job: 7, Attempt: 2, Epoch: 5, Gang: a.Train.Devices, Failures: 1, Started: st.s.Runs[id].StartedAt}
+	st.now.Wall = st.now.Wall.Add(time.Hour)
+	withoutPlan := st.s
+	withoutPlan.Plan = nil
+	expect.Equal(t, "while it runs", withoutPlan.JobRuns(st.now.Wall), []JobRun{want})
+	st.apply(Exited{Run: id, Cause: CauseSelf, Code: 3, Warning: "slow disk", Used: &workload.Usage{}})
+	end := st.s.EndedRuns[0].End
+	want.End = &Report{Kind: end.Kind, Device: a.Device, Epoch: 5, At: end.At, Cause: CauseSelf, ExitCode: 3}
+	expect.Equal(t, "after its end", st.s.JobRuns(st.now.Wall), []JobRun{want})
+	expect.Equal(t, "it has lasted an hour", end.At.Sub(want.Started) >= time.Hour, true)
+}
+
+func TestNeitherAMinerNorAReplicaEntersTheRecordOfRuns(t *testing.T) {
+	replica := train(7, 1, 5, 0)[0]
+	replica.Train.Spec.Replica = &workload.Replica{}
+	for _, a := range []workload.Assignment{mine(0, 5), replica} {
+		st, id := runningUnder(t, a)
+		expect.Equal(t, "live runs", st.s.JobRuns(st.now.Wall), nil)
+		st.apply(Exited{Run: id, Cause: CauseSelf})
+		expect.Equal(t, "ended runs", st.s.EndedRuns, nil)
+	}
+}
+
+func TestTheRecordOfRunsIsBoundedByAgeAndDevices(t *testing.T) {
+	const half = maxEndedRunDevices / 2
+	for name, c := range map[string]struct {
+		gangs []int
+		age   time.Duration
+		kept  int
+	}{
+		"at both bounds":      {[]int{half, half}, maxEndedRunAge, 2},
+		"too old":             {[]int{1, 1}, maxEndedRunAge + time.Millisecond, 1},
+		"one device too many": {[]int{1, half, half}, 0, 2},
+		"one large gang":      {[]int{maxEndedRunDevices + 1}, 0, 1},
+	} {
+		s := step{now: Now{Wall: workload.Instant(0).Add(c.age)}}
+		for _, size := range c.gangs {
+			s.EndedRuns = append(s.EndedRuns, JobRun{Gang: make([]workload.DeviceID, size), End: &Report{}})
+		}
+		s.dropOldRuns()
+		expect.Equal(t, name, len(s.EndedRuns), c.kept)
 	}
 }

@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -145,4 +146,29 @@ func TestMachinesWithoutARunShareWhatTheRunsLeaveOfACap(t *testing.T) {
 	s := New(node, Durable{}, underCap(700, plan(5, drawing(mine(0, 5), 300), drawing(mine(1, 5), 300), drawing(mine(2, 5), 300))))
 	s.Runs["m"] = Run{ID: "m", Kind: workload.Mining, Devices: []workload.DeviceID{"n1/2"}, Mine: s.Plan.Assignments[2].Mine}
 	expect.Equal(t, "resting", s.Resting(clock()), map[workload.DeviceID]bool{"n1/1": true})
+}
+
+func TestUnsignedPoolsRestAMachineOnlyWhileItsRunWaitsAfterAFailure(t *testing.T) {
+	st := refusedBy(t, workload.LoginRefused, workload.Restraint{}, workload.UnreadSlots)
+	failed := st.now.Boot
+	for waited, want := range map[time.Duration]bool{workload.LoginRetry - 1: true, workload.LoginRetry: false} {
+		st.now.Boot = failed + waited
+		expect.Equal(t, fmt.Sprint("resting after ", waited), st.s.Resting(st.now)["n1/0"], want)
+	}
+	st = refusedBy(t, workload.LoginRefused, workload.Restraint{KeepsPools: true}, workload.UnreadSlots)
+	expect.Equal(t, "resting with its own pools", st.s.Resting(st.now)["n1/0"], false)
+}
+
+func TestASleeperOrAStoppingRunTakesNothingOfACap(t *testing.T) {
+	for name, edit := range map[string]func(*State){
+		"a sleeper": func(s *State) { s.machines = map[workload.DeviceID]Machine{"n1/0": {Asleep: true}} },
+		"a stopping run": func(s *State) {
+			s.Runs["m"] = Run{ID: "m", Kind: workload.Mining, Phase: RunStopping, Devices: []workload.DeviceID{"n1/0"}, Mine: s.Plan.Assignments[0].Mine}
+			s.Plan.Assignments = s.Plan.Assignments[1:]
+		},
+	} {
+		s := New(node, Durable{}, underCap(300, plan(5, drawing(mine(0, 5), 300), drawing(mine(1, 5), 300))))
+		edit(&s)
+		expect.Equal(t, "resting beside "+name, s.Resting(clock()), map[workload.DeviceID]bool{})
+	}
 }
