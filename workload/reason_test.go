@@ -168,3 +168,10 @@ func findInSources(t *testing.T, folder string, pattern *regexp.Regexp) map[stri
 	}
 	return found
 }
+
+func TestAReasonHasTheTextOfOnlyItsOwnFigures(t *testing.T) {
+	got := []string{Why(CodeExit, FigExitCode.Of(1), FigOn.Of("n1")).Text(FigOn), Why(CodeExit, FigExitCode.Of(1)).Text(FigOn)}
+	if want := []string{"n1", ""}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

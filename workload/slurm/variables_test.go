@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/workload"
 )
 
 // Each tool reads its own variables, which the command line overrides.
@@ -114,6 +116,15 @@ func TestHelpNamesTheOptions(t *testing.T) {
 			if usage := Usage(tool); !strings.HasPrefix(usage, "Usage: "+tool+" [--") || !strings.Contains(usage, "["+long) || strings.Count(usage, "\n") != 1 {
 				t.Errorf("%s --usage has no %s", tool, long)
 			}
+		}
+	}
+}
+
+func TestAScriptLearnsTheSubmittersPythonEnvironment(t *testing.T) {
+	for _, env := range []string{"", "/home/ann/venv"} {
+		j, err := Compile(Input{File: "job.sh", Script: []byte("#!/bin/sh\ntrue\n"), Dir: "/home/ann", Env: []string{"PATH=/bin"}, PythonEnv: env})
+		if got, set := j.Spec.Run.Env[workload.VarPythonEnv]; err != nil || got != env || set != (env != "") {
+			t.Errorf("got %q (set: %t) and %v, want %q", got, set, err, env)
 		}
 	}
 }

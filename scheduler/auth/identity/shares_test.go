@@ -3,11 +3,18 @@ package identity
 import (
 	"context"
 	"errors"
+	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -148,4 +155,34 @@ func TestABatchIsSpentOnlyBehindAGuardAndCountsEachCancelledName(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestOnlyABatchOfCancellationsPassesTheLimitOfOpenCalls(t *testing.T) {
+	docs, err := config.Parse("tenants.yaml", []byte("{kind: Tenant, name: red, limits: {openCalls: 1, changes: 1}}"))
+	expect.NoError(t, err)
+	token, rec, err := NewBearer("rita", []Role{Submitter}, 1)
+	expect.NoError(t, err)
+	rec.Tenant = "red"
+	g := &Guard{Tokens: policyShelf{shelf{tokens: map[string]BearerRecord{rec.ID: rec}}, config.NewSet(docs...)}}
+	ctx := peer.NewContext(t.Context(), &peer.Peer{Addr: &net.TCPAddr{}, AuthInfo: credentials.TLSInfo{}})
+	ctx = metadata.NewIncomingContext(ctx, metadata.Pairs("authorization", "Bearer "+token))
+	rita, err := g.Caller(ctx)
+	expect.NoError(t, err)
+	_, err = g.takeCall(rita, "/sluice.v1.Operator/Watch", time.Now()) // It stays open.
+	expect.NoError(t, err)
+	send := func(change *sluicev1.JobChange) (handled bool, spent error) {
+		batch := &sluicev1.ChangeJobsRequest{Changes: []*sluicev1.JobChange{change}}
+		_, _ = g.Unary(ctx, batch, &grpc.UnaryServerInfo{FullMethod: "/sluice.v1.Operator/ChangeJobs"}, func(ctx context.Context, _ any) (any, error) {
+			handled = true
+			spent = SpendBatch(ctx, batch)
+			return nil, nil
+		}) // A refusal leaves the batch unhandled.
+		return handled, spent
+	}
+	handled, _ := send(&sluicev1.JobChange{Hold: &sluicev1.HoldJobRequest{Id: "1"}})
+	expect.Equal(t, "a hold is handled", handled, false)
+	for i, overLimit := range []bool{false, true} {
+		handled, spent := send(&sluicev1.JobChange{Cancel: &sluicev1.CancelJobRequest{Id: "1"}})
+		expect.Equal(t, fmt.Sprint("cancellation ", i, " is handled, and over the hourly limit"), []bool{handled, spent != nil}, []bool{true, overLimit})
+	}
 }

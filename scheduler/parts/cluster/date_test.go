@@ -123,3 +123,11 @@ func TestAConfirmedDateIsReachedInStepsAndNoted(t *testing.T) {
 	expect.Equal(t, "steps", []workload.Instant{m.commands[0].Wall, m.commands[1].Wall}, []workload.Instant{began + state.MaxLeap, began + 2*state.MaxLeap})
 	expect.Equal(t, "note", m.commands[2].Noted, &state.DeedNoted{What: "confirmed", Kind: "date", Name: s.conf.ConfirmedDate.Format(time.DateOnly)})
 }
+
+func TestALeaderThatAwaitsItsDateAdmitsNothing(t *testing.T) {
+	t.Parallel()
+	s := loneServer(t)
+	refusal := unconfirmedDateError(1, 1+2*state.MaxLeap)
+	s.dateRefusal.Store(&refusal)
+	expect.Equal(t, "verdict on a command", s.admit(nil), refusal)
+}

@@ -3,12 +3,14 @@ package cluster
 import (
 	"fmt"
 	"log/slog"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -100,4 +102,19 @@ func TestALeaderLogsTheOutageThatItEndsOnce(t *testing.T) {
 	if len(got) != 1 || got[0].From != outage.Wall || got[0].Until != now.Wall {
 		t.Errorf("got the outages %+v, want one from %d until %d", got, outage.Wall, now.Wall)
 	}
+}
+
+func TestALeaderSavesItsSignOfLifeForTheNextStart(t *testing.T) {
+	t.Parallel()
+	s, _ := newDatedServer(t, 0)
+	elect(t, s)
+	var running sync.WaitGroup
+	running.Go(func() { _ = s.watchOutages(t.Context()) }) // It ends with the context's error.
+	t.Cleanup(running.Wait)
+	restarted := &Service{Env: s.Env}
+	wait.Until(t, "a saved record", func() bool {
+		restarted.loadLastLed()
+		return restarted.lastLed.newest().Wall != 0
+	})
+	expect.Equal(t, "it hears another leader", s.hearsLeader(), false)
 }

@@ -1,11 +1,14 @@
 package datastore
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
@@ -76,4 +79,16 @@ func TestAnUndeletionStaysWithinHalfOfTheRoom(t *testing.T) {
 	r.free += 3 * pieceSize
 	_, err = r.undelete()
 	expect.NoError(t, err)
+}
+
+func TestOnlyWhoCouldHaveDeletedASetUndeletesIt(t *testing.T) {
+	r := newRig(t)
+	_, _, err := r.save(r.as("ann", identity.Submitter), false, "a")
+	expect.NoError(t, err)
+	expect.NoError(t, r.store.record(t.Context(), state.DataChanged{Delete: &state.SetDeleted{Tenant: "default", Name: "saved"}}))
+	for name, want := range map[string]string{"ann": "<nil>", "bob": "the data set saved belonged to ann"} {
+		ctx := r.as(name, identity.Submitter)
+		_, err := undeletionTarget(ctx, r.View(), &sluicev1.UndeleteDataSetRequest{Name: "saved"})
+		expect.Equal(t, name, fmt.Sprint(err), want)
+	}
 }

@@ -119,3 +119,19 @@ func TestAWaitingRequestEndsWithItsLeaderOrItsCaller(t *testing.T) {
 		expect.Equal(t, "no location", fmt.Sprint(err), "the cluster has no backup location")
 	})
 }
+
+func TestRequestsThatWaitTogetherShareOneBackup(t *testing.T) {
+	withBackupRig(t, func(t *testing.T, r *backupRig) {
+		taken := make(chan int64)
+		for range 2 {
+			go func() {
+				got, _ := r.service.CreateBackup(t.Context(), ignoreProgress) // A failure has no time.
+				taken <- got.GetTakenMs()
+			}()
+		}
+		synctest.Wait()
+		defer r.follow(r.plan)()
+		want := r.began.Add(time.Second).UnixMilli() // The scheduled backup of the first second began before them.
+		expect.Equal(t, "times", []int64{<-taken, <-taken}, []int64{want, want})
+	})
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/parts/copier"
 	"github.com/sluice-project/sluice/scheduler/report/uptime"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -46,4 +47,12 @@ func TestTheTimeOfACopyIsNotRecordedAgain(t *testing.T) {
 	own.run(t, r, time.Minute)
 	got := own.series(t, r, uptime.OfNode("n1"))[noon]
 	expect.Equal(t, "seconds and revenue", fmt.Sprintf("%d %.3f", got.Observed/1000, got.Revenue/1e6), "180 3.000")
+}
+
+func TestAStaleOfferCountsOnlyForMoreThanAStep(t *testing.T) {
+	r := newFleet(t, 1).start()
+	for observed, want := range map[time.Duration]bool{uptime.Step: false, uptime.Step + time.Millisecond: true} {
+		_, got := r.firstLacking(nil, copier.Offer{Stale: true, Items: []*sluicev1.HeldItem{{AtMs: int64(noon), ObservedMs: observed.Milliseconds()}}})
+		expect.Equal(t, fmt.Sprint("lacks an hour of which the other has ", observed), got, want)
+	}
 }

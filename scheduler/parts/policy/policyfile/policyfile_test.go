@@ -30,6 +30,7 @@ type rig struct {
 	follower bool
 	versions map[config.Key][]config.Version // The newest comes first.
 	outage   error                           // etcd answers with it.
+	proposes bool                            // An application needs a second approver.
 	late     error                           // The next application stores its change, and still answers with it.
 }
 
@@ -84,6 +85,13 @@ func (r *rig) store(actor, text string, remove ...string) change.Change {
 }
 
 func (r *rig) apply(ctx context.Context, req *sluicev1.ApplyPolicyRequest) (*sluicev1.ApplyPolicyResponse, change.Change, error) {
+	if r.proposes {
+		c, err := change.ParseWhole(r.View(), req.File, req.Document, req.Delete)
+		expect.NoError(r.t, err)
+		p := &state.ChangeProposed{Document: req.Document, Delete: req.Delete, Digest: c.Digest(r.state.Policy), Life: workload.HourMillis}
+		id, _, err := part.Commit(ctx, r, state.Command{Proposed: p})
+		return &sluicev1.ApplyPolicyResponse{Proposal: &sluicev1.Proposal{Id: fmt.Sprint(id)}}, c, err
+	}
 	c := r.store(identity.CallerFrom(ctx).Name, req.Document, req.Delete...)
 	err := r.late
 	r.late = nil
