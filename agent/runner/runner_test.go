@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/tools/mutate/mutant"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -105,6 +106,9 @@ const quickExit = "GORACE=atexit_sleep_ms=0"
 func newRunnerWith(t testing.TB, c Config) *Runner {
 	t.Helper()
 	c.Shim, c.Pilot, c.ShimEnv = []string{os.Args[0], "shim"}, []string{os.Args[0], "pilot"}, []string{quickExit}
+	for _, name := range []string{mutant.ActiveVariable, mutant.TraceVariable} { // `make mutate` must reach the shims.
+		c.ShimEnv = append(c.ShimEnv, name+"="+os.Getenv(name))
+	}
 	if c.Available == nil {
 		a := surveyed()
 		c.Available = &a
