@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/test/expect"
 )
 
 func TestACostIsAnAmountWithItsPeriod(t *testing.T) {
@@ -33,4 +34,9 @@ func TestAnEstimateDoesNotVouchForATarget(t *testing.T) {
 			t.Errorf("got %q, want %q in it", got, want)
 		}
 	}
+}
+
+func TestATotalCostEndsWithTheTargetsPeriod(t *testing.T) {
+	cost := &pb.DayCost{Known: true, UntilMs: 1_800_000, TargetPeriod: true, Path: true, ExactPrices: true}
+	expect.Equal(t, "the cost", DescribeCost(cost, "USD", Total), "nothing in total (30 m) to the end of the target's period")
 }
