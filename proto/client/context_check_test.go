@@ -34,15 +34,19 @@ func TestAnExplicitContextReachesNoOtherCluster(t *testing.T) {
 		env     vars
 		refusal string
 	}{
-		"production exported":    {"staging", vars{"SLUICE_ADDR": "prod", "SLUICE_CACERT": write("prod.pem", production), "SLUICE_TOKEN": "t"}, "another CA"},
-		"both CAs in one file":   {"staging", vars{"SLUICE_ADDR": "prod", "SLUICE_CACERT": write("both.pem", staging+production)}, "another CA"},
-		"a restored twin":        {"staging", vars{"SLUICE_CACERT": write("twin.pem", newCA("staging"))}, "another CA"},
-		"a context without a CA": {"public", vars{"SLUICE_ADDR": "prod", "SLUICE_TOKEN": "t"}, "has no CA"},
-		"another address":        {"staging", vars{"SLUICE_ADDR": "s2"}, ""},
-		"a copy of the CA":       {"staging", vars{"SLUICE_ADDR": "s2", "SLUICE_CACERT": write("copy.pem", staging)}, ""},
-		"a CA being replaced":    {"staging", vars{"SLUICE_CACERT": write("next.pem", newCA("staging")+staging)}, ""},
-		"a token alone":          {"staging", vars{"SLUICE_TOKEN": "t"}, ""},
-		"no explicit context":    {"", vars{"SLUICE_CONTEXT": "staging", "SLUICE_CACERT": write("prod.pem", production)}, ""},
+		"production exported": {"staging", vars{"SLUICE_ADDR": "prod", "SLUICE_CACERT": write("prod.pem", production), "SLUICE_TOKEN": "t"},
+			"another CA"},
+		"both CAs in one file":       {"staging", vars{"SLUICE_ADDR": "prod", "SLUICE_CACERT": write("both.pem", staging+production)}, "another CA"},
+		"a restored twin":            {"staging", vars{"SLUICE_CACERT": write("twin.pem", newCA("staging"))}, "another CA"},
+		"a context without a CA":     {"public", vars{"SLUICE_ADDR": "prod", "SLUICE_TOKEN": "t"}, "has no CA"},
+		"another address":            {"staging", vars{"SLUICE_ADDR": "s2"}, ""},
+		"a copy of the CA":           {"staging", vars{"SLUICE_ADDR": "s2", "SLUICE_CACERT": write("copy.pem", staging)}, ""},
+		"a CA being replaced":        {"staging", vars{"SLUICE_CACERT": write("next.pem", newCA("staging")+staging)}, ""},
+		"an address without a token": {"public", vars{"SLUICE_ADDR": "prod"}, ""},
+		"its own address":            {"public", vars{"SLUICE_ADDR": "public:443", "SLUICE_TOKEN": "t"}, ""},
+		"a token without an address": {"public", vars{"SLUICE_TOKEN": "t"}, ""},
+		"a token alone":              {"staging", vars{"SLUICE_TOKEN": "t"}, ""},
+		"no explicit context":        {"", vars{"SLUICE_CONTEXT": "staging", "SLUICE_CACERT": write("prod.pem", production)}, ""},
 	} {
 		c.env["XDG_CONFIG_HOME"] = home
 		_, err := Settings{Context: c.context}.Resolve(func(name string) string { return c.env[name] })

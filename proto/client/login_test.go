@@ -124,3 +124,79 @@ func TestANameMismatchDoesNotBlameTheCA(t *testing.T) {
 		}
 	}
 }
+
+// signOn leaves the files of a single sign-on through an address, as made on a given day.
+func (l laptop) signOn(addr, token string, day int) {
+	c := connection{dir: l.home}
+	ca, err := os.ReadFile(l.ours)
+	expect.NoError(l.t, errors.Join(err, os.MkdirAll(filepath.Join(l.home, "sluice"), 0o700)))
+	expect.NoError(l.t, errors.Join(os.WriteFile(c.issuerFile(token), ca, 0o600), os.WriteFile(c.fileOf(addr), []byte(token), 0o600)))
+	expect.NoError(l.t, os.Chtimes(c.fileOf(addr), time.Time{}, time.Date(2020, 1, day, 0, 0, 0, 0, time.UTC)))
+}
+
+func TestTheLoginOfTheAddressComesFirstAndThenTheNewest(t *testing.T) {
+	t.Parallel()
+	l := newLaptop(t)
+	at := func(addr string) Settings { return Settings{Addr: addr, CACert: l.ours} }
+	file := func(addr string) string {
+		name, err := at(addr).LoginFile(l.env)
+		expect.NoError(t, err)
+		return name
+	}
+	expect.Equal(t, "the file before any login", file("s9"), serversFile(l.home, "login", "s9"))
+	for day, addr := range []string{"s1", "s2", "s3", "s2"} {
+		l.signOn(addr, "token-"+addr, day+1)
+		expect.Equal(t, "the newest", l.token(at("s9")), "token-"+addr)
+		expect.Equal(t, "its file", file("s9"), serversFile(l.home, "login", addr))
+		expect.Equal(t, "the address's own", l.token(at("s1")), "token-s1")
+	}
+	l.signOn("s4", "", 10)
+	l.signOn("s5", "a-backup", 11)
+	expect.NoError(t, os.Rename(serversFile(l.home, "login", "s5"), serversFile(l.home, "login", "s5")+".bak"))
+	expect.Equal(t, "beside an empty file and a backup", l.token(at("s9")), "token-s2")
+	expect.Equal(t, "an anonymous call", l.token(Settings{Addr: "s1", Anonymous: true}), "")
+}
+
+func TestAContextLendsItsCAToItsLoginAndTakesASignOnOfItsCluster(t *testing.T) {
+	t.Parallel()
+	l := newLaptop(t)
+	l.signOn("s2", "sign-on", 1)
+	contexts := "current: lab\ncontexts:\n  lab: {addr: s1, cacert: '" + l.ours + "'}\n"
+	expect.NoError(t, os.WriteFile(filepath.Join(l.home, "sluice", "config.yaml"), []byte(contexts), 0o600))
+	expect.Equal(t, "without a login of its own", l.token(Settings{}), "sign-on")
+	expect.NoError(t, os.WriteFile(serversFile(l.home, "login", "s1"), []byte("released\n"), 0o600))
+	expect.Equal(t, "its own at another server", l.token(Settings{Addr: "s3"}), "released")
+}
+
+func TestTheSameSignOnTwiceKeepsItsCluster(t *testing.T) {
+	t.Parallel()
+	l := newLaptop(t)
+	for range 2 {
+		expect.NoError(t, Settings{Addr: "s1", CACert: l.ours}.SaveLogin(l.env, "token"))
+	}
+	expect.Equal(t, "at another server", l.token(Settings{Addr: "s2", CACert: l.ours}), "token")
+}
+
+func TestALoginThatCannotBeKeptSaysSo(t *testing.T) {
+	t.Parallel()
+	l := newLaptop(t)
+	_, err := Settings{}.LoginFile(func(string) string { return "" })
+	expect.Equal[error](t, "without a home", err, errNoConfigDir)
+	expect.Equal(t, "in an unknown context", workload.KindOf(Settings{Context: "none"}.SaveLogin(l.env, "token")), workload.Invalid)
+	expect.NoError(t, os.MkdirAll(serversFile(l.home, "login", "s1"), 0o700))
+	expect.Equal(t, "a folder in the way is an error", Settings{Addr: "s1"}.SaveLogin(l.env, "token") != nil, true)
+}
+
+func TestASignOnLeavesAnInvitationsLoginAlone(t *testing.T) {
+	t.Parallel()
+	l := newLaptop(t)
+	l.accept("ours", l.ours, "invited", "s1:7070")
+	expect.NoError(t, Settings{Addr: "s2:7070"}.SaveLogin(l.env, "sign-on"))
+	expect.Equal(t, "the tokens", []string{l.token(Settings{}), l.token(Settings{Addr: "s2:7070"})}, []string{"invited", "sign-on"})
+}
+
+func TestACertificateWithoutAddressesIsANameMismatch(t *testing.T) {
+	t.Parallel()
+	cert := &x509.Certificate{DNSNames: []string{"localhost"}}
+	expect.Equal(t, "a mismatch", isNameMismatch(cert.VerifyHostname("192.0.2.1").Error()), true)
+}
