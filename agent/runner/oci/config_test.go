@@ -13,6 +13,7 @@ import (
 	cdi "tags.cncf.io/container-device-interface/specs-go"
 
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -82,4 +83,12 @@ func TestAMissingNodeIsTheHostsFault(t *testing.T) {
 	if !errors.As(err, new(HostError)) {
 		t.Errorf("got %v, want a HostError", err)
 	}
+}
+
+func TestAContainerSeesItsOwnCgroupsReadOnly(t *testing.T) {
+	plain := Configure(Container{})
+	got := Configure(Container{Cgroups: "/runs/j1/cgroups"})
+	view := slices.DeleteFunc(got.Mounts, func(m Mount) bool { return m.Destination != "/sys/fs/cgroup" })
+	expect.Equal(t, "the mount", view, []Mount{bind("/runs/j1/cgroups", "/sys/fs/cgroup", "ro")})
+	expect.Equal(t, "the namespaces", got.Linux.Namespaces, append(plain.Linux.Namespaces, Namespace{"cgroup"}))
 }

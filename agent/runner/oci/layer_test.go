@@ -3,14 +3,20 @@ package oci
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"compress/gzip"
+	"errors"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/test/expect"
 )
 
 func importLayers(l *scribe, layers ...map[string]any) (Store, Image) {
@@ -128,4 +134,50 @@ func TestHeadersCountAgainstTheLimit(t *testing.T) {
 	if err := u.apply(&archive); err == nil || !strings.Contains(err.Error(), "unpacks to more than") {
 		t.Errorf("got %v, want a refusal for the size", err)
 	}
+}
+
+func TestAnImageMayUnpackToAMultipleOfItsDownload(t *testing.T) {
+	for want, layers := range map[int64][]descriptor{
+		zerosAllowance + 3*maxRatio: {{Size: 1}, {Size: -5}, {Size: 2}},
+		maxImage:                    {{Size: math.MaxInt64}, {Size: 1}},
+	} {
+		expect.Equal(t, "the limit", newUnpacker("", layers, nil).limit, want)
+	}
+}
+
+func TestEntriesAddUpToTheLimitsOfBytesAndFiles(t *testing.T) {
+	u := &unpacker{limit: 10, files: maxFiles - 4}
+	var got []bool
+	for _, size := range []int64{6, 5, 4, 0, 0} {
+		got = append(got, u.check(&tar.Header{Name: "a", Size: size}) == nil)
+	}
+	expect.Equal(t, "the entries that pass", got, []bool{true, false, true, true, false})
+}
+
+func TestTheDiskIsAskedForRoomAfterEach64MiB(t *testing.T) {
+	const mib = 1 << 20
+	var asked []int64
+	u := newUnpacker("", nil, func(need int64) error {
+		asked = append(asked, need)
+		return nil
+	})
+	for _, size := range []int64{60 * mib, 4 * mib, 1, 2, 70 * mib} {
+		expect.NoError(t, u.check(&tar.Header{Name: "a", Size: size}))
+	}
+	expect.Equal(t, "the sizes that were asked for", asked, []int64{1, 70 * mib})
+}
+
+func TestOnlyRootKeepsAFilesOwnerAndASparseFileIsFilled(t *testing.T) {
+	sparse := &tar.Header{Typeflag: tar.TypeGNUSparse, Name: "/a", Uid: 7, Gid: 8, Mode: 0o4755}
+	expect.Equal(t, "as root", sanitize(sparse, false), &tar.Header{Typeflag: tar.TypeReg, Name: "a", Uid: 7, Gid: 8, Mode: 0o755})
+	expect.Equal(t, "as a user", sanitize(sparse, true), &tar.Header{Typeflag: tar.TypeReg, Name: "a", Mode: 0o755})
+}
+
+func TestALayerChangesTheOwnerOfItsFilesButNotTheTopFolder(t *testing.T) {
+	l := newLayout(t)
+	_, image := importLayers(l, l.layer(true, tar.Header{Name: "./", Typeflag: tar.TypeDir, Mode: 0o777}, tar.Header{Name: "a", Uid: 7}))
+	var top, file syscall.Stat_t
+	expect.NoError(t, errors.Join(syscall.Stat(image.Root, &top), syscall.Stat(filepath.Join(image.Root, "a"), &file)))
+	expect.Equal(t, "others may write into the top folder", top.Mode&0o002 != 0, false)
+	expect.Equal(t, "the owner, which only root can change", int(file.Uid), cmp.Or(os.Geteuid(), 7))
 }

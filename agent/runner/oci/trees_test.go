@@ -2,8 +2,12 @@ package oci
 
 import (
 	"archive/tar"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -64,4 +68,49 @@ func TestIdleAccountLayersExpire(t *testing.T) {
 	for dir, want := range map[string]bool{idle: false, busy: true, grants: true, image.Root: true} {
 		expect.Equal(t, filepath.Base(dir), isDir(dir), want)
 	}
+}
+
+func TestALayerIsIdleFromItsLastMount(t *testing.T) {
+	l := newLayout(t)
+	s, image := importLayers(l, l.layer(true, tar.Header{Name: "a"}))
+	layer := image.Root + ".1.1"
+	expect.NoError(t, os.Mkdir(layer, 0o755))
+	removeStale(t, s, keepAccountLayer, layer)
+	removeStale(t, s, keepAccountLayer+time.Hour)
+	expect.Equal(t, "the layer an hour after its job", isDir(layer), true)
+}
+
+// serve offers the layout's blobs as a registry does, and counts the requests.
+func (l *scribe) serve(requests *atomic.Int64) (address string) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		if strings.Contains(r.URL.Path, "/manifests/") {
+			w.Header().Set("Content-Type", "application/vnd.oci.image.manifest.v1+json")
+		}
+		_, digest, _ := strings.Cut(r.URL.Path, "sha256:")
+		http.ServeFile(w, r, filepath.Join(l.dir, "blobs", "sha256", digest))
+	}))
+	l.t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+func TestAReplacementDownloadsOnlyAnOutdatedImageAndHoldsUpNoFirstPull(t *testing.T) {
+	t.Setenv("DOCKER_CONFIG", t.TempDir())
+	l := newLayout(t)
+	digest := l.image(l.layer(true, tar.Header{Name: "a"}))
+	var requests atomic.Int64
+	ref := l.serve(&requests) + "/team/llm@sha256:" + digest
+	p := Puller{Store: Store{Dir: t.TempDir()}}
+	expect.Equal(t, "a missing image is outdated", p.Store.Outdated(ref), false)
+	expect.NoError(t, p.Pull(t.Context(), ref, nil))
+	requests.Store(0)
+	expect.NoError(t, p.Replace(t.Context(), ref, nil))
+	expect.Equal(t, "the requests for a current image", requests.Load(), 0)
+
+	ocitest.Outdate(t, mustOpen(t, p.Store, ref).Root)
+	_, unlock, err := p.Store.claim(t.Context(), ".pull-"+digest)
+	expect.NoError(t, err)
+	defer unlock()
+	expect.NoError(t, p.Replace(t.Context(), ref, nil))
+	expect.Equal(t, "the replaced image is outdated", p.Store.Outdated(ref), false)
 }
