@@ -5,6 +5,8 @@ package shim
 import (
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/expect"
 )
 
 func TestWhatCountsAsASave(t *testing.T) {
@@ -118,4 +120,37 @@ func TestWhatCountsAsALog(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestASavesWritersAreThoseWhoseFileIsNoLog(t *testing.T) {
+	const old = 1
+	const fresh = 2
+	for name, c := range map[string]struct {
+		holders []int
+		size    int64
+		handler int
+		want    runningSave
+	}{
+		"an old process opens a file":       {[]int{old}, 0, 0, runningSave{"a", []int{old}}},
+		"a new process opens its log":       {[]int{fresh}, minSaveRate - 1, 0, runningSave{path: "a"}},
+		"a new process writes a large file": {[]int{fresh}, minSaveRate, 0, runningSave{"a", []int{fresh}}},
+		"both hold the file":                {[]int{old, fresh}, 0, 0, runningSave{"a", []int{old, fresh}}},
+		"one of them has a handler":         {[]int{old, fresh}, 0, old, runningSave{}},
+	} {
+		w := saveWatch{started: time.Unix(1000, 0)}
+		now := w.started.Add(2 * startupTime)
+		var files []watchedFile
+		for _, pid := range c.holders {
+			files = append(files, watchedFile{path: "a", size: c.size, holders: []int{pid}})
+		}
+		w.sampleOpen(w.started.Add(startupTime), []int{old}, nil)
+		w.sampleOpen(now, []int{old, fresh}, files)
+		expect.Equal(t, name, w.save(now, 0, func(pid int) bool { return pid == c.handler }), c.want)
+	}
+}
+
+func TestAFileIsNoLogWhileAnotherProcessSavesIntoIt(t *testing.T) {
+	w := saveWatch{started: time.Unix(1000, 0)}
+	w.sampleOpen(w.started.Add(startupTime), nil, []watchedFile{{appends: true}, {}})
+	expect.Equal(t, "the logs", w.logs(), nil)
 }
