@@ -1,9 +1,12 @@
 package workload
 
 import (
+	"fmt"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/sluice-project/sluice/test/expect"
 )
 
 // The limit holds in every minute, however late each turn is used.
@@ -80,4 +83,13 @@ func TestStepsWithTheirRoomKeepTheRamp(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestALargeStepSharesItsMinuteUpToNineTenthsOfTheRamp(t *testing.T) {
+	for _, c := range []struct {
+		step, others int64
+		want         bool
+	}{{40, 0, false}, {41, 0, true}, {41, 49, true}, {41, 50, false}} {
+		expect.Equal(t, fmt.Sprintf("%+v under a ramp of 100 W", c), FitsAlone(100, c.step, c.others), c.want)
+	}
 }

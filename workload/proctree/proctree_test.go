@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"slices"
 	"testing"
+
+	"github.com/sluice-project/sluice/test/expect"
 )
 
 // Another job's script has the local pid of this job's. A signal that is meant for it would
@@ -34,5 +36,12 @@ func TestOtherJobsAreNoFamily(t *testing.T) {
 	}
 	if !local[child.Process.Pid] || local[os.Getppid()] {
 		t.Errorf("of child %d and parent %d it knows %v", child.Process.Pid, os.Getppid(), local)
+	}
+}
+
+func TestAStatusGivesAProcesssMemoryAndWhetherItIsStopped(t *testing.T) {
+	for state, stopped := range map[string]bool{"T": true, "S": false} {
+		p, _ := parseStatus(map[string][][]byte{"State": {[]byte(state)}, "VmRSS": {[]byte("2048")}}, 0)
+		expect.Equal(t, "in the state "+state, []any{p.memory, p.stopped}, []any{2048, stopped})
 	}
 }
