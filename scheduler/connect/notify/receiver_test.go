@@ -239,3 +239,22 @@ func TestAWebhookNamesTheTypeOfItsFormat(t *testing.T) {
 		service.Close()
 	}
 }
+
+func TestAWebhookWithoutAFormatGetsThatOfItsHost(t *testing.T) {
+	for address, want := range map[string]string{"https://ntfy.sh/a": asText, "https://ntfy.sh/a?tpl=1": asJSON, "https://example.org/a": asJSON} {
+		expect.Equal(t, address, Receiver{Kind: KindWebhook, Secret: address}.Entry().As, want)
+	}
+}
+
+func TestANewSecretMeansNewReadersOnlyIfItIsTheAddress(t *testing.T) {
+	for kind, want := range map[string]bool{KindWebhook: false, KindHeartbeat: false, KindTelegram: true} {
+		r, err := Receiver{Kind: kind, Secret: "new"}.Replacing(Receiver{Kind: kind, Secret: "old", Serial: "first"})
+		expect.NoError(t, err)
+		expect.Equal(t, kind+" keeps its serial", r.Serial == "first", want)
+	}
+}
+
+func TestAMailServersReplyHidesBothSecretsOfOAuth(t *testing.T) {
+	entry := Receiver{Kind: KindMail, OAuthURL: "https://example.org/token", Secret: "key\nrefresh"}.Entry()
+	expect.Equal(t, "the secrets", entry.mailSecrets(), []string{"key", "refresh"})
+}
