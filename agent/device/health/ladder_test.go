@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -119,4 +120,46 @@ func TestADayOfWorkClearsADevicesRecord(t *testing.T) {
 	expect.Equal(t, "just within the day", early, s)
 	late, _ := Step(s, idle, start.Add(24*time.Hour))
 	expect.Equal(t, "fit after it", late.Fit(), true)
+}
+
+func TestAStepKeepsExactlyTheCountsThatItsNextWaitNeeds(t *testing.T) {
+	const then = workload.Instant(1000)
+	const now = workload.Instant(2000)
+	type faults = []Fault
+	waiting := Fault{Code: "xid-62", Text: "first", Remedy: workload.RemedyReset, Since: then, Boot: "old"}
+	with := func(edit func(*Fault)) faults {
+		f := waiting
+		edit(&f)
+		return faults{f}
+	}
+	treated := with(func(f *Fault) { f.Stage = Treated })
+	cured := with(func(f *Fault) { f.Stage = Cured })
+	for name, c := range map[string]struct {
+		from  State
+		event Event
+		want  State
+	}{
+		"a reset that must wait": {State{Phase: Resetting, Faults: faults{waiting}, Tries: 5}, ResetDone{Wait: true, Text: "busy"},
+			State{Phase: Draining, Since: now, Faults: faults{waiting}, Tries: 6, Next: now.Add(time.Minute), Blocker: "busy"}},
+		"a reset that succeeds": {State{Phase: Resetting, Faults: faults{waiting}, Tries: 1}, ResetDone{OK: true},
+			State{Phase: Testing, Since: now, Faults: treated, Resets: []workload.Instant{now}}},
+		"a release after a failed reset": {
+			State{Phase: Draining, Faults: faults{waiting}, Tries: 1, Next: now, Blocker: "busy", Resets: []workload.Instant{then}, Retries: 1}, Released{},
+			State{Phase: Probation, Since: now, Faults: cured}},
+		"a release during a reset": {State{Phase: Resetting, Faults: faults{waiting}, Tries: 1}, Released{},
+			State{Phase: Resetting, Faults: faults{waiting}, Tries: 1}},
+		"a reboot": {State{Phase: Serviced, Since: then, Faults: faults{waiting}}, Looked{Boot: "new", CanTest: true},
+			State{Phase: Testing, Since: now, Faults: with(func(f *Fault) { *f = treated[0]; f.Boot = "new" })}},
+		"a repetition": {State{Phase: Draining, Faults: faults{waiting}}, Told{Code: "xid-62", Text: "again", Remedy: workload.RemedyReset},
+			State{Phase: Draining, Faults: faults{waiting}}},
+		"a repetition after the reset": {State{Phase: Testing, Faults: treated}, Told{Code: "xid-62", Text: "again", Remedy: workload.RemedyReset},
+			State{Phase: Testing, Faults: treated}},
+		"a stronger remedy": {State{Phase: Draining, Faults: faults{waiting}}, Told{Code: "xid-62", Text: "first", Remedy: workload.RemedyService, Boot: "old"},
+			State{Phase: Serviced, Since: now, Faults: with(func(f *Fault) { f.Remedy = workload.RemedyService })}},
+	} {
+		before := slices.Clone(c.from.Faults)
+		got, _ := Step(c.from, c.event, now)
+		expect.Equal(t, name, got, c.want)
+		expect.Equal(t, name+": the caller's faults", c.from.Faults, before)
+	}
 }

@@ -504,3 +504,20 @@ func TestADeadBoardHasItsLossWithoutAnEarlierRate(t *testing.T) {
 	sample := n.play(10*time.Minute, asOrdered).sample
 	expect.Equal(t, "fault and missing hashrate", []any{n.fault(), sample.Shortfall.Missing}, []any{workload.FaultBoard, sample.Hashrate / 3})
 }
+
+func TestANewControlBoardInheritsTheOrderButNoObservation(t *testing.T) {
+	s := New(Rules{}, new(Memory))
+	kept := watch{uuid: "asic-1", order: workload.Assignment{Device: "n/0"}, run: reconcile.Run{ID: "miner"}}
+	observed := kept
+	observed.level.best = 100
+	s.watches["n/0"] = &observed
+	s.Forget("n/0")
+	s.Forget("n/1")
+	expect.Equal(t, "the watches", s.watches, map[workload.DeviceID]*watch{"n/0": &kept})
+}
+
+func TestAReleasedAgentsRecordIsReadOnlyOnce(t *testing.T) {
+	memory := Memory{ReleasedFaults: map[string]Fault{"a": {Code: workload.FaultHung}}, ReleasedSymptoms: map[string]workload.Symptoms{"b": 0}}
+	New(Rules{}, &memory)
+	expect.Equal(t, "the record", memory, Memory{Faults: map[string][]Fault{"a": {{Code: workload.FaultHung}}}})
+}
