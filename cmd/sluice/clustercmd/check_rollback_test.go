@@ -3,6 +3,7 @@ package clustercmd
 import (
 	"errors"
 	"io"
+	"strings"
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -21,5 +22,16 @@ func TestOnlyAFinalizedUpgradeStopsARollback(t *testing.T) {
 		"a server that does not run": {unanswered: errors.New("connection refused")},
 	} {
 		expect.Equal(t, "a refusal for "+name, checkRollback(io.Discard, c.format, c.unanswered) != nil, c.refused)
+	}
+}
+
+func TestARollbackSaysWhetherItWasChecked(t *testing.T) {
+	for want, unanswered := range map[string]error{
+		"this version can use the cluster's data\n":                                       nil,
+		"the rollback goes on without a check, because the server does not answer: EOF\n": io.EOF,
+	} {
+		var out strings.Builder
+		expect.NoError(t, checkRollback(&out, state.SchemaVersion, unanswered))
+		expect.Equal(t, "the output", out.String(), want)
 	}
 }
