@@ -3,14 +3,17 @@ package authority
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/auth/login"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func TestWhichOfAServersNamesTheClusterKeeps(t *testing.T) {
@@ -67,4 +70,33 @@ func TestARestartKeepsTheClustersNamesUntilTheLogIsRead(t *testing.T) {
 	keys, err := OpenKeys(conf)
 	expect.NoError(t, err)
 	expect.Equal(t, "names", validNames(keys.hosts()), []string{"former.example", "new.example"})
+}
+
+func TestAHostNameIsKeptEvenIfItsAddressComesFromDHCP(t *testing.T) {
+	expect.Equal(t, "the names", (&Keys{conf: Config{Advertise: "s1.example", Dynamic: true}}).ownNames(), []string{"s1.example"})
+}
+
+func TestARecordOfNamesThatIsHalfReadableCountsAsEmpty(t *testing.T) {
+	v := &state.View{}
+	v.Settings = map[string]state.Setting{state.NamesSetting: {Sealed: []byte(`{"names": ["a"], "own": 1}`)}}
+	expect.Equal(t, "the record", namesOf(v), nameRecord{Own: map[string][]string{}})
+}
+
+func TestABrowserEntersTheLogOnlyOnceEveryServerKnowsUsers(t *testing.T) {
+	ctx := identity.WithCaller(t.Context(), identity.Caller{Browser: "Firefox"})
+	for schema, want := range map[int]string{int(state.FeatureUsers) - 1: "", int(state.FeatureUsers): "Firefox"} {
+		s := state.New()
+		s.Schema = schema
+		expect.Equal(t, fmt.Sprint("the browser in format ", schema), browserOf(ctx, s.View()), want)
+	}
+}
+
+func TestRemovedUsersAreListedInOrder(t *testing.T) {
+	s := state.New()
+	s.Users = map[string]state.User{"active": {ID: "active", State: state.UserActive}}
+	want := []workload.UserID{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"}
+	for _, id := range want {
+		s.Users[string(id)] = state.User{ID: id, State: state.UserGone}
+	}
+	expect.Equal(t, "the removed users", admittedBy(s.View()).RemovedUsers, want)
 }

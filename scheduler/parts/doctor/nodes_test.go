@@ -3,7 +3,9 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"io"
 	"slices"
+	"strconv"
 	"testing"
 
 	"google.golang.org/grpc/codes"
@@ -12,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // troubledCluster lists nodes and devices that look broken, so that only its incidents can tell whether they are.
@@ -119,5 +122,36 @@ func TestWeakIsolationIsOnlyAdvice(t *testing.T) {
 	c.checkNodes([]*sluicev1.Node{{Id: "a", State: "ready", Drivers: []*sluicev1.NodeDriver{{Driver: incident.Isolation, State: "failed"}}}}, openIncidents{})
 	if len(c.Findings) != 1 || c.Findings[0].GetCheck() != "drivers" || !c.Findings[0].GetAdvice() {
 		t.Errorf("got %v, want one advice of the check drivers", c.Findings)
+	}
+}
+
+func TestNodesAreJudgedWithoutIncidentsIfThoseCannotBeListed(t *testing.T) {
+	weak := &sluicev1.NodeDriver{Driver: incident.Isolation, State: string(workload.DriverFailed)}
+	const notChecked = "warn drivers: not checked, because the incidents cannot be listed"
+	for name, c := range map[string]struct {
+		node *sluicev1.Node
+		err  error
+		want []string
+	}{
+		"a sound node": {&sluicev1.Node{Id: "n1", State: "ready"}, nil, []string{"ok nodes: all 1 answer, and their drivers work"}},
+		"without incidents": {&sluicev1.Node{Id: "n1", State: "ready", Drivers: []*sluicev1.NodeDriver{weak}}, io.EOF,
+			[]string{"ok nodes: all 1 answer", notChecked, "warn drivers: n1 (isolation failed, 0 devices)"}},
+	} {
+		checkup := Checkup{&sluicev1.Checkup{}}
+		checkup.checkNodes([]*sluicev1.Node{c.node}, openIncidents{err: c.err})
+		expect.Equal(t, name, lines(checkup.Checkup), c.want)
+	}
+}
+
+func TestFurtherCausesAreCountedOnlyBeyondTheLimit(t *testing.T) {
+	for _, causes := range []int{maxCauses, maxCauses + 1} {
+		var list []*sluicev1.Incident
+		for i := range causes {
+			list = append(list, &sluicev1.Incident{Text: strconv.Itoa(i)})
+		}
+		checkup := Checkup{&sluicev1.Checkup{}}
+		checkup.warnByCause("nodes", list)
+		got := slices.Contains(lines(checkup.Checkup), "warn nodes: not shown: 1 further cause")
+		expect.Equal(t, fmt.Sprint("the findings and their count for ", causes), []any{len(checkup.Findings), got}, []any{causes, causes > maxCauses})
 	}
 }

@@ -135,3 +135,17 @@ func TestRequestsThatWaitTogetherShareOneBackup(t *testing.T) {
 		expect.Equal(t, "times", []int64{<-taken, <-taken}, []int64{want, want})
 	})
 }
+
+func TestARequestForcesOneBackupAndGetsOneAnswer(t *testing.T) {
+	withBackupRig(t, func(t *testing.T, r *backupRig) {
+		r.plan.Every = 24 * time.Hour
+		s := r.service.newSchedule(r.plan)
+		r.passAt(s, 0, false, "0h")
+		request := make(chan backupResult, 2)
+		s.requests = []backupRequest{request}
+		s.requested = true
+		r.passAt(s, 1, false, "0h 1h")
+		r.passAt(s, 2, false, "0h 1h")
+		expect.Equal(t, "the answers", len(request), 1)
+	})
+}

@@ -202,3 +202,13 @@ func TestATestFileThatCannotBeReadIsAFaultOfItsOwn(t *testing.T) {
 		expect.Equal(t, "refusal of a backup", c.members()["s1"].checkCanBackUp(), nil)
 	})
 }
+
+func TestALocationHangsOnlyAfterItsTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &locationCheck{plan: BackupPlan{To: newMount(t)}, waitingSince: time.Now()}
+		time.Sleep(locationTimeout - 1)
+		expect.NoError(t, c.hung())
+		time.Sleep(1)
+		expect.Equal(t, "the kind of error", workload.KindOf(c.hung()), workload.Unavailable)
+	})
+}

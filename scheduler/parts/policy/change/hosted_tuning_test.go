@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -104,4 +105,16 @@ func TestTuningNotesNameOnlyTheCallersTenants(t *testing.T) {
 	if !strings.Contains(got, "1 machine of bolt") || strings.Contains(got, "acme") {
 		t.Errorf("got %q, want only the machine of bolt", got)
 	}
+}
+
+func TestANoteNamesEverySettingAndOnlyAlgorithmsThatDiffer(t *testing.T) {
+	all := nodeplan.Tuning{PowerCap: 200, Fan: 70}
+	all.Clocks.Core = 1400
+	all.Clocks.Memory = 5000
+	all.Clocks.CoreOffset = 100
+	all.Clocks.MemoryOffset = -500
+	expect.Equal(t, "equal settings", describeTunings(map[string]nodeplan.Tuning{"a": all, "b": all}),
+		"powerCap 200W, core 1400MHz, memory 5000MHz, coreOffset 100MHz, memoryOffset -500MHz, fan 70%")
+	expect.Equal(t, "different ones", describeTunings(map[string]nodeplan.Tuning{"a": {Fan: 70}, "b": {PowerCap: 200}}),
+		"fan 70% for a and powerCap 200W for b")
 }
