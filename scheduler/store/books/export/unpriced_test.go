@@ -1,6 +1,7 @@
 package export
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -26,4 +27,14 @@ func TestOnlyAnOpenMonthsMissingPriceStopsAJournal(t *testing.T) {
 		expect.Equal(t, name+": warnings", len(warnings), c.warnings)
 		expect.Equal(t, name+": refused", err != nil, c.refused)
 	}
+}
+
+func TestUnpricedMiningAloneMakesAMonthUnpriced(t *testing.T) {
+	books := new(sluicev1.Books)
+	var want []string
+	for month := range 12 {
+		want = append(want, fmt.Sprintf("2026-%02d", month+1))
+		books.Rows = append(books.Rows, &sluicev1.BooksRow{Keys: map[string]string{"month": want[month]}, UnpricedMiningMs: 1})
+	}
+	expect.Equal(t, "the months", unpricedMonths(books), want)
 }
