@@ -2,6 +2,7 @@ package device
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -63,4 +64,11 @@ func TestAReclaimedMachineRepeatsItsFailedOrder(t *testing.T) {
 	s.Reclaim("n/1")
 	s.Reclaim("n/9")
 	expect.Equal(t, "the machines that try again", h.retried, []string{"b"})
+}
+
+func TestOnlyKnownHardwareHasASlot(t *testing.T) {
+	s := NewSet("n", nil, map[string]int{"old": 3}, time.Hour)
+	for uuid, want := range map[string]string{"old": "3 true", "new": "0 false"} {
+		expect.Equal(t, "the slot of "+uuid, fmt.Sprint(s.SlotOf(uuid)), want)
+	}
 }

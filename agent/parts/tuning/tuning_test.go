@@ -171,3 +171,14 @@ func TestARefusedSettingIsAFaultAndStopsNothing(t *testing.T) {
 		want("once the fans have taken their speed", none, ownRange)
 	})
 }
+
+func TestAJobsCapForOneGPUWinsOverItsCommonOne(t *testing.T) {
+	for want, own := range map[int64]map[workload.DeviceID]int64{200: nil, 150: {"n1/0": 150}} {
+		gpu := &refusingGPU{limit: 320}
+		set := device.NewSet("n1", []device.Driver{gpu}, nil, time.Hour)
+		set.Discover(t.Context())
+		run := reconcile.Run{Devices: []workload.DeviceID{"n1/0"}, Train: &workload.TrainOrder{PowerCap: 200, DeviceCaps: own}}
+		Open(t.TempDir(), set, slog.New(slog.DiscardHandler)).CapPower(t.Context(), run)
+		expect.Equal(t, "the limit", gpu.limit, want)
+	}
+}
