@@ -206,9 +206,9 @@ func TestATestFileThatCannotBeReadIsAFaultOfItsOwn(t *testing.T) {
 func TestALocationHangsOnlyAfterItsTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &locationCheck{plan: BackupPlan{To: newMount(t)}, waitingSince: time.Now()}
-		time.Sleep(locationTimeout - 1)
+		time.Sleep(locationTimeout - time.Nanosecond)
 		expect.NoError(t, c.hung())
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		expect.Equal(t, "the kind of error", workload.KindOf(c.hung()), workload.Unavailable)
 	})
 }
