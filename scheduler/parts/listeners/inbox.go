@@ -136,12 +136,15 @@ func (f *frames) follow(p []byte, visit func(f *frames, data []byte)) {
 }
 
 // message tracks the newest message of a call. It counts until the next one begins or the call is
-// answered. Earlier messages have been consumed.
+// answered. Earlier messages have been consumed. It counts in full from its head on, so that a sender
+// beyond the limit is cut off before gRPC has buffered anything for it.
 type message struct {
 	head [5]byte
 	got  int // This many bytes of head have arrived.
 	left int
 	held int
+
+	tooLong bool // gRPC refuses the message at its head, so only the bytes that arrive count.
 }
 
 // add counts data, and reports whether it begins an oversized message.
@@ -159,12 +162,20 @@ func (m *message) add(data []byte, padded bool) (tooLong bool) {
 			m.got, data = m.got+n, data[n:]
 			if m.got == len(m.head) {
 				m.left = int(binary.BigEndian.Uint32(m.head[1:]))
-				tooLong = tooLong || m.left > MaxMessage
+				m.tooLong = m.left > MaxMessage
+				tooLong = tooLong || m.tooLong
+				if !m.tooLong {
+					m.held += m.left
+				}
 			}
 			continue
 		}
 		n := min(m.left, len(data))
-		m.left, m.held, data = m.left-n, m.held+n, data[n:]
+		m.left -= n
+		data = data[n:]
+		if m.tooLong {
+			m.held += n
+		}
 	}
 	return tooLong
 }

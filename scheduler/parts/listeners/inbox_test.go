@@ -11,6 +11,7 @@ import (
 	"golang.org/x/net/http2"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/test/expect"
 )
 
 // partialMessage returns the first bytes of a gRPC message of a given length.
@@ -55,7 +56,7 @@ func TestInboxCountsWhatIsNotAnswered(t *testing.T) {
 		head(11), f.WriteDataPadded(11, false, partialMessage(100, 20), make([]byte, 4)))
 	check(answers.WriteSettingsAck(), answers.WriteHeaders(http2.HeadersFrameParam{StreamID: 3, BlockFragment: []byte("x"), EndHeaders: true}), // The answer is not finished.
 		answers.WriteHeaders(http2.HeadersFrameParam{StreamID: 7, BlockFragment: []byte("x"), EndHeaders: true, EndStream: true}))
-	const want = 3000 + 700 + 10 + 5 + 20 + 4 + 1 // Padding counts, with its length byte.
+	const want = 5000 + 700 + 40 + 5 + 20 + 4 + 1 // Padding counts, with its length byte.
 	for seed := range uint64(200) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		b := newInbox(silent{in: bytes.NewReader(wire.Bytes())}, &identity.PendingBytes{})
@@ -75,4 +76,21 @@ func TestInboxCountsWhatIsNotAnswered(t *testing.T) {
 			t.Fatalf("seed %d: %d bytes of %d calls, want %d", seed, b.own, len(b.calls), want)
 		}
 	}
+}
+
+// A sender that is cut off only after it has filled its buffers would hand the room to the next one, and leave garbage each time.
+func TestAMessageBeyondTheLimitIsRefusedAtItsFirstBytes(t *testing.T) {
+	var wire bytes.Buffer
+	wire.WriteString(http2.ClientPreface)
+	f := http2.NewFramer(&wire, nil)
+	expect.NoError(t, f.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: []byte("xx"), EndHeaders: true}))
+	expect.NoError(t, f.WriteData(1, false, partialMessage(MaxMessage, 100)))
+	var pending identity.PendingBytes
+	admitted := 0
+	for range 200 {
+		if _, err := io.ReadAll(newInbox(silent{in: bytes.NewReader(wire.Bytes())}, &pending)); err == nil {
+			admitted++
+		}
+	}
+	expect.Equal(t, "messages of 4 MiB within 32 MiB", admitted, 8)
 }
