@@ -421,6 +421,26 @@ func (ca *CA) Derive(purpose string) ([]byte, error) {
 // the key counts: who the holder is, the caller has established. A server's
 // certificate also names localhost and hosts (names or addresses), for browsers.
 func (ca *CA) Issue(csr []byte, role Role, name string, hosts []string, now time.Time) ([]byte, error) {
+	life := Life
+	if role == PlanSigner {
+		life = planLife
+	}
+	return ca.issue(csr, role, name, hosts, now, now.Add(life))
+}
+
+// extensionLife is how long an extended certificate is valid. It covers an election on slow machines.
+const extensionLife = time.Hour
+
+// Extend signs a short certificate for a server whose certificate has expired. It keeps that one's time of issue, so
+// every revocation of the old certificate covers it too, and it is due for renewal at once.
+func (ca *CA) Extend(csr []byte, name string, hosts []string, issued, now time.Time) ([]byte, error) {
+	if overdue := now.Add(-Life); issued.After(overdue) {
+		issued = overdue
+	}
+	return ca.issue(csr, Server, name, hosts, issued, now.Add(extensionLife))
+}
+
+func (ca *CA) issue(csr []byte, role Role, name string, hosts []string, issued, until time.Time) ([]byte, error) {
 	by := ca.now.Load()
 	if by.key == nil {
 		return nil, errKeyNotHeld()
@@ -436,8 +456,8 @@ func (ca *CA) Issue(csr []byte, role Role, name string, hosts []string, now time
 	cert := &x509.Certificate{
 		SerialNumber: serial(),
 		Subject:      pkix.Name{CommonName: name},
-		NotBefore:    now.Add(-skew),
-		NotAfter:     now.Add(Life),
+		NotBefore:    issued.Add(-skew),
+		NotAfter:     until,
 		KeyUsage:     x509.KeyUsageDigitalSignature,
 		URIs:         []*url.URL{id.URI()},
 	}
@@ -455,7 +475,6 @@ func (ca *CA) Issue(csr []byte, role Role, name string, hosts []string, now time
 		}
 	case PlanSigner:
 		cert.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning}
-		cert.NotAfter = now.Add(planLife)
 	}
 	return x509.CreateCertificate(rand.Reader, cert, by.cert, req.PublicKey, by.key)
 }

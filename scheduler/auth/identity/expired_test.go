@@ -29,3 +29,19 @@ func TestOnlyAMachineOfThisClusterRenewsWithItsOldKey(t *testing.T) {
 		expectMessage(t, err, "is not a machine of cluster "+cluster)
 	}
 }
+
+func TestAnExtensionIsShortAndAsRevocableAsTheOldCertificate(t *testing.T) {
+	ca := newCA(t, "c")
+	now := time.Now().Truncate(time.Second)
+	for name, issued := range map[string]time.Time{"a month old": now.AddDate(0, -1, 0), "dated ahead": now.AddDate(1, 0, 0)} {
+		req, err := NewRequest()
+		expect.NoError(t, err)
+		der, err := ca.Extend(req.CSR, "s2", nil, issued, now)
+		expect.NoError(t, err)
+		cred, err := req.Accept(ca.Trust, der)
+		expect.NoError(t, err)
+		expect.Equal(t, name+": issued later than the old one", IssuedAt(cred.Leaf()).After(issued), false)
+		expect.Equal(t, name+": valid and due now", [2]bool{cred.Valid(now), Due(cred.Leaf(), now)}, [2]bool{true, true})
+		expect.Equal(t, name+": valid after two hours", cred.Valid(now.Add(2*time.Hour)), false)
+	}
+}

@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -29,10 +30,20 @@ func (s *Service) enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluic
 	caller := identity.CallerFrom(ctx)
 	switch {
 	case len(r.Expired) > 0 && identity.MaySpeakFor(caller, identity.Agent, r.Name) != nil:
-		var err error
-		if role, err = s.authorizeRenewal(ctx, r); err != nil {
+		id, issued, err := s.keys.trust.VerifyExpired(r.Expired, r.Proof, r.Csr)
+		if err != nil {
 			return nil, err
 		}
+		if id.Name != r.Name {
+			return nil, workload.Errorf(workload.Denied, "%s may not act on behalf of %.80q", id, r.Name)
+		}
+		if id.Role == identity.Server && s.group.CatchUp(ctx) != nil {
+			return s.extend(r, id, issued, now)
+		}
+		if err := s.authorizeRenewal(ctx, id, issued); err != nil {
+			return nil, err
+		}
+		role = id.Role
 	case r.Token != "":
 		var err error
 		if role, err = s.consumeToken(ctx, r); err != nil {
@@ -101,6 +112,13 @@ func (s *Service) limitUnknownToken(ctx context.Context, token identity.JoinToke
 // maxHosts is how many names and addresses a server may have.
 const maxHosts = 128
 
+func checkHostCount(hosts []string) error {
+	if len(hosts) > maxHosts {
+		return workload.Errorf(workload.Invalid, "too many names and addresses for a server: the limit is %d, got %d", maxHosts, len(hosts))
+	}
+	return nil
+}
+
 // grant signs the requests of an authenticated machine.
 func (s *Service) grant(r *sluicev1.EnrollRequest, role identity.Role, now time.Time) (*sluicev1.EnrollResponse, error) {
 	authorities := s.keys.trust.Authorities()
@@ -113,8 +131,8 @@ func (s *Service) grant(r *sluicev1.EnrollRequest, role identity.Role, now time.
 		out.Certificate, err = s.keys.ca.Issue(r.Csr, role, r.Name, nil, now)
 		return out, err
 	}
-	if len(r.Hosts) > maxHosts {
-		return nil, workload.Errorf(workload.Invalid, "too many names and addresses for a server: the limit is %d, got %d", maxHosts, len(r.Hosts))
+	if err := checkHostCount(r.Hosts); err != nil {
+		return nil, err
 	}
 	if len(r.PlanCsr) > 0 {
 		if out.PlanCertificate, err = s.keys.ca.Issue(r.PlanCsr, identity.PlanSigner, "", nil, now); err != nil {
@@ -143,31 +161,44 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// authorizeRenewal returns the role in which a machine may trade its old certificate for a new one.
+// authorizeRenewal checks that a machine may trade its old certificate for a new one.
 // It catches up with the log first, because the machine may have been revoked meanwhile.
-func (s *Service) authorizeRenewal(ctx context.Context, r *sluicev1.EnrollRequest) (identity.Role, error) {
-	id, issued, err := s.keys.trust.VerifyExpired(r.Expired, r.Proof, r.Csr)
-	if err != nil {
-		return "", err
-	}
-	if id.Name != r.Name {
-		return "", workload.Errorf(workload.Denied, "%s may not act on behalf of %.80q", id, r.Name)
-	}
+func (s *Service) authorizeRenewal(ctx context.Context, id identity.Identity, issued time.Time) error {
 	if id.Role == identity.Server {
-		err := s.checkMember(ctx, id.Name)
-		if err == nil && (tokenStore{s.group}).Revoked(id, issued) {
-			err = workload.Errorf(workload.Denied, "the certificate is that of a removed server %s", id.Name).Hint("ask an admin for a new join token")
+		if err := s.checkMember(ctx, id.Name); err != nil {
+			return err
 		}
-		return id.Role, err
+		return s.checkServerRevocation(id, issued)
 	}
 	if err := s.group.CatchUp(ctx); err != nil {
-		return "", workload.Errorf(workload.Unavailable, "this server cannot check whether the access of %s was revoked: %w", id, err)
+		return workload.Errorf(workload.Unavailable, "this server cannot check whether the access of %s was revoked: %w", id, err)
 	}
 	switch {
 	case (tokenStore{s.group}).Revoked(id, issued):
-		return "", workload.Errorf(workload.Denied, "the access of %s to the cluster was revoked", id).Hint("ask an admin for a new join token: sluice token node %s", id.Name)
+		return workload.Errorf(workload.Denied, "the access of %s to the cluster was revoked", id).
+			Hint("ask an admin for a new join token: sluice token node %s", id.Name)
 	case !s.group.View().Nodes.Has(workload.NodeID(id.Name)):
-		return "", workload.Errorf(workload.Denied, "node %s was removed from the cluster", id.Name).Hint("ask an admin for a new join token: sluice token node %s", id.Name)
+		return workload.Errorf(workload.Denied, "node %s was removed from the cluster", id.Name).
+			Hint("ask an admin for a new join token: sluice token node %s", id.Name)
 	}
-	return id.Role, nil
+	return nil
+}
+
+func (s *Service) checkServerRevocation(id identity.Identity, issued time.Time) error {
+	if (tokenStore{s.group}).Revoked(id, issued) {
+		return workload.Errorf(workload.Denied, "the certificate is that of a removed server %s", id.Name).Hint("ask an admin for a new join token")
+	}
+	return nil
+}
+
+// extend answers a server while no leader can confirm its membership, because an election may need that server's vote.
+func (s *Service) extend(r *sluicev1.EnrollRequest, id identity.Identity, issued, now time.Time) (*sluicev1.EnrollResponse, error) {
+	if !s.isMember(id.Name) {
+		return nil, workload.Errorf(workload.Unavailable, "server %s has no leader, and does not know %s as a member", s.Self, id.Name)
+	}
+	if err := cmp.Or(s.checkServerRevocation(id, issued), checkHostCount(r.Hosts)); err != nil {
+		return nil, err
+	}
+	certificate, err := s.keys.ca.Extend(r.Csr, id.Name, r.Hosts, issued, now)
+	return &sluicev1.EnrollResponse{Certificate: certificate}, err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/auth/seal"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -108,12 +109,15 @@ func (s *Service) checkMember(ctx context.Context, id string) error {
 	if err := s.group.CatchUp(ctx); err != nil {
 		return workload.Errorf(workload.Unavailable, "server %s cannot tell whether %s still belongs to the cluster: %w", s.Self, id, err)
 	}
-	for _, m := range s.group.Servers() {
-		if m.ID == id {
-			return nil
-		}
+	if s.isMember(id) {
+		return nil
 	}
 	return workload.Errorf(workload.Denied, "server %s does not belong to this cluster", id).Hint("ask an admin for a new join token: sluice token server %s", id)
+}
+
+// isMember reads this server's own Raft configuration, which may be out of date.
+func (s *Service) isMember(id string) bool {
+	return slices.ContainsFunc(s.group.Servers(), func(m raftlog.Server) bool { return m.ID == id })
 }
 
 // ShareAuthority gives the key to a server that is chosen to keep it.
