@@ -66,6 +66,7 @@ const (
 	FreeStarts   Behaviour = "free-starts"
 
 	UnreservedRequests Behaviour = "unreserved-requests"
+	HostedTuning       Behaviour = "hosted-tuning"
 )
 
 // Everything retires all behaviours at once.
@@ -134,6 +135,7 @@ var Entries = []Entry{
 	{TenantShares, 16, "fair share applies between tenants, but not between the users of one tenant", "order colleagues' jobs with after or a priority"},
 	{FreeStarts, 16, "a job that needs a bid may start without one while electricity costs nothing", "give the job a bid, or its Tenant a price"},
 	{UnreservedRequests, 16, "the memory and CPUs that a job asks for are only limits, and are not reserved", "ask for no more than the job needs"},
+	{HostedTuning, 16, "a model's tuning also applies to customers' machines", "give each machine that should keep it an entry of its own"},
 }
 
 // restored holds the version that brought a behaviour back after a release had dropped it.

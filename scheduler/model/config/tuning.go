@@ -73,6 +73,17 @@ func (p *DeviceProfile) TunesCard(device workload.DeviceID) bool {
 	return p != nil && device != "" && slices.ContainsFunc(p.Tuning, func(t Tuning) bool { return t.Device == device })
 }
 
+// WithoutModelTuning returns the profile with only its entries for single devices. p may be nil.
+func (p *DeviceProfile) WithoutModelTuning() *DeviceProfile {
+	isModels := func(t Tuning) bool { return t.Device == "" }
+	if p == nil || !slices.ContainsFunc(p.Tuning, isModels) {
+		return p
+	}
+	narrowed := *p
+	narrowed.Tuning = slices.DeleteFunc(slices.Clone(p.Tuning), isModels)
+	return &narrowed
+}
+
 // TunedCards returns the devices that have an entry of their own in any profile.
 func (s *Set) TunedCards() map[workload.DeviceID]bool {
 	cards := map[workload.DeviceID]bool{}

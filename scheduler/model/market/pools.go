@@ -17,6 +17,8 @@ type Pools struct {
 	names string // names lists pools with a scope or a share, at most one per coin, separated by spaces.
 	// owned says that a tenant owns the device, which must not mine another coin for anybody else.
 	owned bool
+	// hosted marks a customer's machine. It lacks its model's tuning, so it must not share cached options with the host's.
+	hosted bool
 	// badPools and badMiners list what fails on the device, one a line. A tab and an algorithm
 	// may follow a miner.
 	badPools, badMiners string
@@ -29,6 +31,7 @@ func scoped(p *config.Pool) bool { return p.Scope != nil || p.Share > 0 }
 // A machine with an owner gets no pool but that customer's.
 func PoolsOf(set *config.Set, owner workload.TenantName, d workload.Device, site workload.SiteName, seat workload.Seat, avoids ...Avoid) Pools {
 	pools := poolsWithout(avoids)
+	pools.hosted = owner != ""
 	type named struct {
 		*config.Pool
 		name string
@@ -78,7 +81,7 @@ func PoolsOf(set *config.Set, owner workload.TenantName, d workload.Device, site
 
 // Only leaves a device one pool, or none for "". It is for a machine whose pools Sluice may not change.
 func (p Pools) Only(pool workload.PoolName) Pools {
-	return Pools{names: string(pool), owned: true, badMiners: p.badMiners}
+	return Pools{names: string(pool), owned: true, hosted: p.hosted, badMiners: p.badMiners}
 }
 
 // narrowness orders scopes: a tenant, then a device, a node, a rack, a hall, a site, a model.

@@ -173,6 +173,8 @@ const (
 	FeatureLockedMiners Feature = Version17 // The books count an ASIC that mines on while it refuses the login.
 	FeatureAccountLists Feature = Version17 // Each slot of an ASIC is checked against its owner's allowed accounts.
 
+	FeatureOwnTuning Feature = Version17 // In a new cluster, a model's tuning leaves out customers' machines.
+
 	FeatureRunReports Feature = Version17 // After a restore, the nodes report the runs that the backup lacks.
 
 	FeatureKeptGPUs        Feature = Version17 // A replica that has exited keeps its GPUs for its restart.

@@ -22,11 +22,23 @@ func (s *State) Rate(policy *config.Set, d *Device) Rating {
 	return s.ratingOf(d, s.rateModel(policy, d))
 }
 
-// rateModel returns the part of a rating that the devices of one model and hall share.
+// TunesHosted reports whether a model's tuning also applies to customers' machines.
+func (s *State) TunesHosted() bool { return !s.Has(FeatureOwnTuning) || s.Keeps(legacy.HostedTuning) }
+
+// profileOf returns a device's profile. A customer has agreed to no tuning, so its machine gets only the entries that name it.
+func (s *State) profileOf(policy *config.Set, d *Device) *config.DeviceProfile {
+	profile := policy.Profile(d.Model)
+	if d.Hosting == nil || s.TunesHosted() {
+		return profile
+	}
+	return profile.WithoutModelTuning()
+}
+
+// rateModel returns the part of a rating that the devices with one raterKey share.
 func (s *State) rateModel(policy *config.Set, d *Device) market.Rating {
 	return market.Rating{
 		Policy:      policy,
-		Profile:     policy.Profile(d.Model),
+		Profile:     s.profileOf(policy, d),
 		PUE:         market.PUE(policy, d.Site, d.Hall),
 		Catalogue:   s.Has(FeatureCatalogue),
 		OneModeRule: s.Has(FeatureOneModeRule),
@@ -58,9 +70,10 @@ type Rater struct {
 }
 
 type raterKey struct {
-	site  workload.SiteName
-	hall  workload.HallName
-	model workload.ModelName
+	site   workload.SiteName
+	hall   workload.HallName
+	model  workload.ModelName
+	hosted bool
 }
 
 // Rater returns a rater for a view.
@@ -70,7 +83,7 @@ func (s *State) Rater(policy *config.Set) *Rater {
 
 // Rate rates a device.
 func (r *Rater) Rate(d *Device) Rating {
-	key := raterKey{d.Site, d.Hall, d.Model}
+	key := raterKey{d.Site, d.Hall, d.Model, d.Hosting != nil}
 	if r.last == nil || key != r.lastKey {
 		if r.known[key] == nil {
 			r.known[key] = new(r.view.rateModel(r.policy, d))

@@ -99,7 +99,6 @@ func (c Checkup) CheckFleet(ctx context.Context, cl Source, forNode bool) {
 		if gpus != nil && len(parsed) == len(docs.GetPolicies()) { // A document of a newer version would seem to be missing.
 			c.checkEffects(parsed, gpus.GetGpus(), workload.Instant(st.GetMarketMs()))
 		}
-		c.checkHostedTuning(parsed, gpus.GetGpus())
 		isASIC := func(g *sluicev1.Gpu) bool { return g.GetKind() == string(workload.ASIC) }
 		c.checkTotals(parsed, st, slices.ContainsFunc(gpus.GetGpus(), isASIC))
 		c.checkContainers(st, nodes.GetNodes(), parsed)

@@ -4,6 +4,7 @@ package upgrade
 
 import (
 	"iter"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -118,6 +119,8 @@ func Users(v *state.View, b legacy.Behaviour, now workload.Instant) (names []str
 		})
 	case legacy.UnreservedRequests:
 		all = requesters(v)
+	case legacy.HostedTuning:
+		all = tunedCustomers(v)
 	case legacy.NoTrials:
 		all = modelsWithoutProfile(v)
 	case legacy.PatientReplicas:
@@ -195,6 +198,28 @@ func scalingServices(v *state.View) iter.Seq[string] {
 		for _, id := range v.ServiceIDs() {
 			spec := v.Services[id].Spec
 			if spec.Serve != nil && spec.Replicas.Max > spec.Replicas.Min && !yield("service "+string(id)) {
+				return
+			}
+		}
+	}
+}
+
+// tunedCustomers names the customers' models whose machines would get other settings without their model's tuning.
+func tunedCustomers(v *state.View) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		rater := v.Rater(v.Policy)
+		for _, id := range v.DeviceIDs() {
+			d := v.Devices.Ref(id)
+			if d.Hosting == nil {
+				continue
+			}
+			tuned := rater.Rate(d)
+			untuned := tuned
+			untuned.Profile = tuned.Profile.WithoutModelTuning()
+			if untuned.Profile == tuned.Profile || maps.Equal(nodeplan.HostedTuning(tuned), nodeplan.HostedTuning(untuned)) {
+				continue
+			}
+			if !yield("model " + string(d.Model) + " of tenant " + string(d.Owner())) {
 				return
 			}
 		}

@@ -57,7 +57,7 @@ func (c Change) TuningNotes(v *state.View, caller identity.Caller) (notes []stri
 		}
 	}
 	for r, byOwner := range counts {
-		notes = append(notes, r.note(byOwner))
+		notes = append(notes, r.note(byOwner, v.TunesHosted()))
 	}
 	slices.Sort(notes)
 	return notes
@@ -111,7 +111,7 @@ func compareTuning(before, after tunedFleet, d *state.Device) (retuning, bool) {
 	return retuning{model: d.Model, before: describeTunings(was), after: describeTunings(will), byMode: byMode}, true
 }
 
-func (r retuning) note(byOwner map[workload.TenantName]int) string {
+func (r retuning) note(byOwner map[workload.TenantName]int, tunesHosted bool) string {
 	var owners []string
 	for _, owner := range slices.Sorted(maps.Keys(byOwner)) {
 		owners = append(owners, display.Count(byOwner[owner], "machine")+" of "+string(owner))
@@ -124,9 +124,12 @@ func (r retuning) note(byOwner map[workload.TenantName]int) string {
 	if r.after == "" {
 		return fmt.Sprintf("%s no longer sets %s on customers' machines: %s", profile, r.before, machines)
 	}
-	advice := "name one of your own devices in each entry of tuning, as in tuning[device=ID]"
-	if r.byMode {
+	advice := "remove the entries of tuning that name them"
+	switch {
+	case r.byMode:
 		advice = "put a mode without these settings first, as they run only the first mode"
+	case tunesHosted:
+		advice = "name one of your own devices in each entry of tuning, as in tuning[device=ID]"
 	}
 	return fmt.Sprintf("%s sets %s on customers' machines: %s; to leave them out, %s", profile, r.after, machines, advice)
 }

@@ -7,11 +7,15 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/upgrade"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
-const hostingPolicy = `{kind: Site, name: north, zone: UTC, power: {cap: 1MW}, control: %s}
+const hostingPolicy = `{kind: Cluster, name: default, currency: USD, behaveAs: preview-8}
+---
+{kind: Site, name: north, zone: UTC, power: {cap: 1MW}, control: %s}
 ---
 {kind: Feed, name: f, unit: USD/MH/day, sources: [{value: 1}]}
 ---
@@ -36,6 +40,7 @@ const hostingPolicy = `{kind: Site, name: north, zone: UTC, power: {cap: 1MW}, c
 {kind: Tenant, name: bolt, machines: [{node: b}], prices: [{energy: 0.07 USD/kWh}]}`
 
 // hostingView has two ASICs and a GPU of acme, an ASIC of bolt, and one of the host.
+// Its cluster lets a model's tuning reach them.
 func hostingView(t *testing.T, control, profile string) *state.View {
 	v := viewWith(t, strings.TrimSuffix(fmt.Sprintf(hostingPolicy, control)+"\n---\n"+profile, "\n---\n"))
 	for _, id := range []workload.DeviceID{"a/0", "a/1", "a/2", "b/0", "own/0"} {
@@ -43,7 +48,8 @@ func hostingView(t *testing.T, control, profile string) *state.View {
 		if id == "a/2" {
 			d = workload.Device{ID: id, Kind: workload.GPU, Model: "card", Driver: "nvml"}
 		}
-		v.Nodes.Put(id.Node(), state.Node{ID: id.Node(), Site: "north", Agent: state.SchemaVersion})
+		devices := append(v.Nodes.At(id.Node()).Devices, id)
+		v.Nodes.Put(id.Node(), state.Node{ID: id.Node(), Site: "north", Agent: state.SchemaVersion, Devices: devices})
 		v.Devices.Put(id, state.Device{Device: d, Node: id.Node(), Site: "north"})
 	}
 	policy := v.Policy
@@ -103,5 +109,30 @@ func TestTuningNotesNameOnlyTheCallersTenants(t *testing.T) {
 	got := strings.Join(change.TuningNotes(v, identity.Caller{Tenants: []workload.TenantName{"bolt"}}), "\n")
 	if !strings.Contains(got, "1 machine of bolt") || strings.Contains(got, "acme") {
 		t.Errorf("got %q, want only the machine of bolt", got)
+	}
+}
+
+func TestOnlyItsOwnEntryTunesACustomersMachine(t *testing.T) {
+	for tuning, want := range map[string]string{
+		"{powerCap: 2800W}": "",
+		"{powerCap: 2800W}, {device: b/0, powerCap: 3000W}": "DeviceProfile/S21 sets powerCap 3000W on customers' machines: 1 machine of bolt; " +
+			"to leave them out, remove the entries of tuning that name them",
+	} {
+		v := hostingView(t, "full", "")
+		enact(t, v, "{kind: Cluster, name: default, currency: USD}")
+		change, err := Parse(v, "", tunedS21(tuning), nil)
+		expect.NoError(t, err)
+		expect.Equal(t, "the notes for "+tuning, strings.Join(change.TuningNotes(v, identity.Caller{}), "\n"), want)
+	}
+}
+
+func TestTheSwitchListsTheCustomersThatAModelsTuningReaches(t *testing.T) {
+	for tuning, want := range map[string][]string{
+		"{powerCap: 2800W}": {"model S21 of tenant acme", "model S21 of tenant bolt"},
+		"{powerCap: 2800W}, {device: b/0, powerCap: 3000W}": {"model S21 of tenant acme"},
+		"{fan: 80%}": nil, // No ASIC takes a fan speed from Sluice.
+	} {
+		v := hostingView(t, "full", tunedS21(tuning))
+		expect.Equal(t, "the users under "+tuning, upgrade.Users(v, legacy.HostedTuning, v.At), want)
 	}
 }
