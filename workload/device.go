@@ -209,7 +209,7 @@ type Sample struct {
 	FanFault string `json:"-"`
 	// FanStopped says that a fan stands still although the machine hashes, or the GPU's other fans turn. It stays on the node.
 	FanStopped bool `json:"-"`
-	// RejectRate is the part of its shares that the pool has rejected, from a machine that counts none. It stays on the node.
+	// RejectRate is the part of its shares that the pool has rejected, from a machine that counts none.
 	RejectRate PPM `json:"-"`
 	// Verdict is empty if the device should not mine, and from older agents.
 	Verdict Verdict `json:"verdict,omitempty"`

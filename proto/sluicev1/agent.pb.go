@@ -3043,9 +3043,10 @@ type Sample struct {
 	HotFromMilliC       int64  `protobuf:"varint,121,opt,name=hot_from_milli_c,json=hotFromMilliC,proto3" json:"hot_from_milli_c,omitempty"` // 0 = not known, as in the four fields below
 	MemoryHotFromMilliC int64  `protobuf:"varint,122,opt,name=memory_hot_from_milli_c,json=memoryHotFromMilliC,proto3" json:"memory_hot_from_milli_c,omitempty"`
 	StopAtMilliC        int64  `protobuf:"varint,123,opt,name=stop_at_milli_c,json=stopAtMilliC,proto3" json:"stop_at_milli_c,omitempty"`
-	FanRpm              int64  `protobuf:"varint,124,opt,name=fan_rpm,json=fanRpm,proto3" json:"fan_rpm,omitempty"`                     // of an ASIC's slowest fan that turns
-	PowerTargetW        int64  `protobuf:"varint,125,opt,name=power_target_w,json=powerTargetW,proto3" json:"power_target_w,omitempty"` // the power limit in an ASIC's settings
-	Endpoint            string `protobuf:"bytes,126,opt,name=endpoint,proto3" json:"endpoint,omitempty"`                                // host and port to which the node has pointed the device's mining program
+	FanRpm              int64  `protobuf:"varint,124,opt,name=fan_rpm,json=fanRpm,proto3" json:"fan_rpm,omitempty"`                        // of an ASIC's slowest fan that turns
+	PowerTargetW        int64  `protobuf:"varint,125,opt,name=power_target_w,json=powerTargetW,proto3" json:"power_target_w,omitempty"`    // the power limit in an ASIC's settings
+	Endpoint            string `protobuf:"bytes,126,opt,name=endpoint,proto3" json:"endpoint,omitempty"`                                   // host and port to which the node has pointed the device's mining program
+	RejectRatePpm       int64  `protobuf:"varint,140,opt,name=reject_rate_ppm,json=rejectRatePpm,proto3" json:"reject_rate_ppm,omitempty"` // the part of its shares that the pool has rejected, from a machine that counts none
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -3288,6 +3289,13 @@ func (x *Sample) GetEndpoint() string {
 		return x.Endpoint
 	}
 	return ""
+}
+
+func (x *Sample) GetRejectRatePpm() int64 {
+	if x != nil {
+		return x.RejectRatePpm
+	}
+	return 0
 }
 
 // WorkloadEvent is repeated until acknowledged; seq grows for the life of the
@@ -4507,7 +4515,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\asave_ms\x18\x06 \x01(\x03R\x06saveMs\x12\x14\n" +
 	"\x05parts\x18\a \x01(\x05R\x05parts\x12\x12\n" +
 	"\x04held\x18\b \x03(\x05R\x04held\x12\x16\n" +
-	"\x06answer\x18\t \x01(\bR\x06answer\"\xb0\a\n" +
+	"\x06answer\x18\t \x01(\bR\x06answer\"\xd9\a\n" +
 	"\x06Sample\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +
@@ -4543,7 +4551,8 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x0fstop_at_milli_c\x18{ \x01(\x03R\fstopAtMilliC\x12\x17\n" +
 	"\afan_rpm\x18| \x01(\x03R\x06fanRpm\x12$\n" +
 	"\x0epower_target_w\x18} \x01(\x03R\fpowerTargetW\x12\x1a\n" +
-	"\bendpoint\x18~ \x01(\tR\bendpoint\"\xfd\x03\n" +
+	"\bendpoint\x18~ \x01(\tR\bendpoint\x12'\n" +
+	"\x0freject_rate_ppm\x18\x8c\x01 \x01(\x03R\rrejectRatePpm\"\xfd\x03\n" +
 	"\rWorkloadEvent\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +

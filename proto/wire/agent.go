@@ -167,7 +167,7 @@ func SampleToProto(s workload.Sample) *pb.Sample {
 		UsualHashrate: s.Shortfall.Usual, MissingHashrate: s.Shortfall.Missing, LowSinceMs: int64(s.Shortfall.Since), NodeWatts: int64(s.NodeWatts),
 		Verdict: string(s.Verdict), Hot: s.Hot, BoardsPpm: int64(s.Boards), RatedHashrate: s.Rated,
 		Symptoms: uint32(s.Symptoms), HotFromMilliC: s.HeatLimits.Core, MemoryHotFromMilliC: s.HeatLimits.Memory, StopAtMilliC: s.HeatLimits.Stop,
-		FanRpm: s.FanRPM, PowerTargetW: int64(s.PowerTarget), Endpoint: s.Endpoint}
+		FanRpm: s.FanRPM, PowerTargetW: int64(s.PowerTarget), Endpoint: s.Endpoint, RejectRatePpm: int64(s.RejectRate)}
 }
 
 // SampleFromProto converts a sample.
@@ -180,6 +180,7 @@ func SampleFromProto(s *pb.Sample) workload.Sample {
 		HeatLimits:  workload.HeatLimits{Core: max(s.GetHotFromMilliC(), 0), Memory: max(s.GetMemoryHotFromMilliC(), 0), Stop: max(s.GetStopAtMilliC(), 0)},
 		PowerTarget: workload.BoardWatts(max(s.GetPowerTargetW(), 0)),
 		Rated:       max(s.GetRatedHashrate(), -1),
+		RejectRate:  min(max(workload.PPM(s.GetRejectRatePpm()), 0), workload.One),
 		Boards:      min(max(workload.PPM(s.GetBoardsPpm()), 0), workload.One),
 		Shortfall:   workload.Shortfall{Usual: max(s.GetUsualHashrate(), 0), Missing: max(min(s.GetMissingHashrate(), s.GetUsualHashrate()), 0), Since: workload.Instant(s.GetLowSinceMs())}}
 }

@@ -218,7 +218,8 @@ func changed(a, b workload.Sample) bool {
 	return beyond(a.Watts, b.Watts, 2) || beyond(a.NodeWatts, b.NodeWatts, 2) || beyond(a.Hashrate, b.Hashrate, 2) || beyond(a.MemoryUsed, b.MemoryUsed, 5) || beyond(a.ProcessHashrate, b.ProcessHashrate, 20) ||
 		(a.MilliC-b.MilliC)/2000 != 0 || (a.Utilisation-b.Utilisation)/50_000 != 0 || a.Accepted != b.Accepted || a.Rejected != b.Rejected || (a.Age > 0) != (b.Age > 0) || a.Pool != b.Pool || a.NoPool != b.NoPool ||
 		a.Shortfall.Since != b.Shortfall.Since || beyond(a.Shortfall.Missing, b.Shortfall.Missing, 2) || a.Verdict != b.Verdict || a.Hot != b.Hot ||
-		a.Boards != b.Boards || a.Rated != b.Rated || a.Symptoms != b.Symptoms || a.Endpoint != b.Endpoint || coolingChanged(a, b)
+		a.Boards != b.Boards || a.Rated != b.Rated || a.Symptoms != b.Symptoms || a.Endpoint != b.Endpoint || coolingChanged(a, b) ||
+		a.RejectRate != b.RejectRate
 }
 
 // coolingChanged reports whether the fan, the memory's temperature or the power limit differ by more than ripple.

@@ -46,16 +46,17 @@ func (h *DeliveredWork) Observe(v *state.View, now workload.Instant, sample func
 		if d.Sim || d.Hosting != nil || !d.Settled() || d.Use.Kind != workload.Mining {
 			continue
 		}
-		hash, _ := v.Rate(v.Policy, d).Hash()
+		hash, _ := v.Rate(v.Policy, d).SubmittedHash()
 		s, known := sample(id)
 		if !known || s.Accepted < 0 || hash <= 0 {
 			continue
 		}
 		old, was := h.seen[id]
-		if !was || old.since != d.Since || old.row.Hash != hash || old.paying != d.PayingPool() || old.at > now {
+		if !was || old.since != d.Since || old.row.Hash != hash || old.row.Deducted != d.RejectRate() || old.paying != d.PayingPool() || old.at > now {
 			h.finishRow(v.Policy, old)
 			option, _ := v.Rate(v.Policy, d).Option()
 			old = workTally{since: d.Since, miner: option.Miner, at: now, accepted: s.Accepted, rejected: max(s.Rejected, 0), row: state.MinerWork{Device: id, Coin: d.Work.Coin, Pool: option.Pool, Hash: hash}}
+			old.row.Deducted = d.RejectRate()
 			old.paying = d.PayingPool()
 			if old.paying != d.Work.Pool {
 				old.row.Pool = old.paying

@@ -43,6 +43,7 @@ type usage struct {
 	rated       bool             // rated says that this leader has compared a sample with the booked rate.
 	watts, hash tracker
 	node        tracker // It follows the share of the node's own draw.
+	rejects     rejectCounter
 	// pool is the last address that the device named. It is foreign if the policy lacks it.
 	pool    string
 	foreign bool
@@ -171,9 +172,11 @@ func (u *usage) hashing(v *state.View, d *state.Device, s workload.Sample) *stat
 	case rate == unknown:
 		if d.Hashing != nil {
 			next.Unpaid, next.Spare, next.Own = d.Hashing.Unpaid, d.Hashing.Spare, d.Hashing.Own
+			next.Rejected = d.Hashing.Rejected
 		}
 	default:
 		next = u.hashingFor(v, d, s, next.Hashrate)
+		next.Rejected = u.rejects.rate(v, d, s)
 	}
 	if d.Hashing != nil && *d.Hashing == next {
 		return d.Hashing

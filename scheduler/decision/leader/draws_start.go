@@ -133,6 +133,7 @@ func (u *usage) startHashing(v *state.View, d *state.Device, now workload.Instan
 	if rate := rateOf(d, s); rate != unknown && measurable(d, now) {
 		u.unreported = false
 		next = u.hashingFor(v, d, s, u.hash.followRate(rate, next.Hashrate))
+		next.Rejected = u.rejects.rate(v, d, s)
 	} else if s.Verdict == workload.VerdictUnknown && !u.unreported {
 		next = state.Hashing{Lost: true}
 	}

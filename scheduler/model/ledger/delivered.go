@@ -9,6 +9,8 @@ type DeliveredWork struct {
 	Coin   workload.CoinName `json:"coin"`
 	Pool   workload.PoolName `json:"pool"`
 	Worker string            `json:"worker,omitempty"` // It is the name at the pool, or empty for all workers.
+	// Deducted is the part of Expected that the ledger has left out as rejected. Only the report of one worker has it.
+	Deducted int64 `json:"deducted,omitempty"`
 	Figures
 }
 

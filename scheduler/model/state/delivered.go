@@ -21,11 +21,13 @@ type MinerWork struct {
 	Coin   workload.CoinName `json:"c"`
 	Pool   workload.PoolName `json:"p"`
 	Millis int64             `json:"ms"`          // It uses the market clock.
-	Hash   int64             `json:"h"`           // It is the booked hashrate.
+	Hash   int64             `json:"h"`           // It is the booked hashrate, before Deducted.
 	Real   int64             `json:"r,omitempty"` // It is the miner's own figure, or 0 if unknown.
 	// Accepted and Rejected count shares. Stale shares count as rejected.
 	Accepted int64 `json:"a,omitempty"`
 	Rejected int64 `json:"x,omitempty"`
+	// Deducted is the part of Hash that the ledger has left out as rejected.
+	Deducted workload.PPM `json:"y,omitempty" since:"17"`
 }
 
 // MaxDeliveredRows is the maximum number of miners in one command.
@@ -50,6 +52,7 @@ func (s *State) applyDeliveredWork(c WorkDelivered) Result {
 		d, _ := s.Devices.Get(m.Device)
 		h := ledger.DeliveredWork{Day: s.sheetKey(hour, d.Site).Day, Coin: m.Coin, Pool: m.Pool, Worker: strings.ReplaceAll(string(m.Device), "/", "-"),
 			Figures: ledger.Figures{Millis: m.Millis, Accepted: m.Accepted, Rejected: m.Rejected, Expected: market.Mined(s.Policy, m.Coin, s.Quotes, ledger.WorkOf(m.Hash, m.Millis))}}
+		h.Deducted = h.Expected - accepted(h.Expected, m.Deducted)
 		done := h.Expected
 		if m.Real > 0 {
 			done = market.Mined(s.Policy, m.Coin, s.Quotes, ledger.WorkOf(m.Real, m.Millis))

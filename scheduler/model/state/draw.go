@@ -31,8 +31,23 @@ type Hashing struct {
 	Spare workload.PoolName `json:"spare,omitempty" since:"14"`
 	// Own names the pool that prices the work of a machine which keeps its pools.
 	Own workload.PoolName `json:"own,omitempty" since:"15"`
+	// Rejected is the part of the work that the pool rejects, which earns nothing.
+	Rejected workload.PPM `json:"rejected,omitempty" since:"17"`
 	// Lost says that the device no longer reports a rate, so that nobody sees what it does.
 	Lost bool `json:"lost,omitempty"`
+}
+
+// RejectRate returns the part of a mining device's work that the ledger takes for rejected.
+func (d *Device) RejectRate() workload.PPM {
+	if d.Hashing == nil {
+		return 0
+	}
+	return d.Hashing.Rejected
+}
+
+// accepted returns what remains of a hashrate or an amount if the pool rejects a part of the work.
+func accepted(all int64, rejected workload.PPM) int64 {
+	return (workload.One - min(max(rejected, 0), workload.One)).Of(all, workload.Down)
 }
 
 // PayingPool returns the pool that gets the work of a mining device.

@@ -175,6 +175,8 @@ const (
 
 	FeatureOwnTuning Feature = Version17 // In a new cluster, a model's tuning leaves out customers' machines.
 
+	FeatureRejectRates Feature = Version17 // The ledger leaves out the work that pools reject.
+
 	FeatureRunReports Feature = Version17 // After a restore, the nodes report the runs that the backup lacks.
 
 	FeatureKeptGPUs        Feature = Version17 // A replica that has exited keeps its GPUs for its restart.

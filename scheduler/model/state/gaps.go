@@ -27,6 +27,8 @@ type Gap struct {
 	// Hosting holds throughout the gap. Curtailed says that the hosted machine was to rest.
 	Hosting   *Hosting `json:"hosting,omitempty"`
 	Curtailed bool     `json:"curtailed,omitempty"`
+	// Rejected is the device's last known reject rate, which holds for its mining in the gap.
+	Rejected workload.PPM `json:"rejected,omitempty"`
 }
 
 // EndedBy reports whether the gap was over at an instant.
@@ -101,6 +103,9 @@ func (s *State) openGap(d *Device) {
 		return
 	}
 	gap := Gap{From: s.At, Site: d.Site, Hosting: d.Hosting, Curtailed: d.Curtailed()}
+	if seen := s.Devices.Ref(d.ID); seen != nil { // The new use has already dropped the figures of d.
+		gap.Rejected = seen.RejectRate()
+	}
 	present := s.grantOf(*d)
 	if present != nil && s.Has(FeatureUnseenSpares) {
 		present.Work.Pool = d.PayingPool()

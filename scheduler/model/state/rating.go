@@ -266,9 +266,15 @@ func (r Rating) Booked() (draw int64, estimated bool) {
 	return r.Observed(watts, hashrate)
 }
 
-// Hash returns the hashrate for which a pool pays the mining device, after fees. It is the
+// Hash returns the hashrate for which a pool pays the mining device, after fees and rejected shares. It is the
 // plan's figure until the device has reported one.
 func (r Rating) Hash() (hash int64, estimated bool) {
+	hash, estimated = r.SubmittedHash()
+	return accepted(hash, r.device.RejectRate()), estimated
+}
+
+// SubmittedHash is Hash for a pool that accepts every share.
+func (r Rating) SubmittedHash() (hash int64, estimated bool) {
 	d := r.device
 	switch h := d.Hashing; {
 	case d.Watched():

@@ -84,6 +84,7 @@ func (s *State) recoverSpan(d Device, gap Gap, span workload.WorkSpan, speed int
 		} else if s.paysOthersAs(&d, span.User) {
 			do.Hash = 0
 		}
+		do.Hash = accepted(do.Hash, gap.Rejected)
 		return s.Book.Recover(d.ID, from, to, do)
 	}
 	if span.Allocated && d.Filled() {

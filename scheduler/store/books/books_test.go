@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/revenue"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -531,4 +532,17 @@ func TestPaymentsAreKnownByTheirTransactions(t *testing.T) {
 	if got := likeness(t, b, "", later, exchange); !slices.Equal(got, []Likeness{New, Twin}) {
 		t.Error(got)
 	}
+}
+
+func TestRejectsThatTheLedgerLacksExplainNoDifference(t *testing.T) {
+	b, err := Open(t.TempDir())
+	expect.NoError(t, err)
+	defer b.Close()
+	work := ledger.DeliveredWork{Day: 20261101, Coin: "BTC", Pool: "p", Worker: "w", Deducted: 9, Figures: ledger.Figures{Expected: 100, Refused: 10}}
+	b.Applied(1, &ledger.Sheet{At: start, Handed: []ledger.DeliveredWork{work}})
+	expect.NoError(t, b.Sync())
+	pools, workers, err := b.DeliveredWork(t.Context(), 20261101, 20261130)
+	expect.NoError(t, err)
+	expect.Equal(t, "the pool's figures", pools[0].Figures, ledger.Figures{Expected: 91, Refused: 1})
+	expect.Equal(t, "the worker's figures", workers[0].Figures, work.Figures)
 }

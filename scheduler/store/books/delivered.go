@@ -9,7 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// enterDelivered adds the work delivered to pools: monthly for each worker, and daily for all together.
+// enterDelivered adds the work delivered to pools: monthly for each worker, and daily for all together. The daily rows
+// explain a difference to the ledger, so they lack the rejected work that the ledger has left out too.
 func enterDelivered(tx *sql.Tx, part int, all []ledger.DeliveredWork) error {
 	type key struct {
 		day    int
@@ -29,6 +30,7 @@ func enterDelivered(tx *sql.Tx, part int, all []ledger.DeliveredWork) error {
 			}
 			sums[k].Add(h.Figures)
 		}
+		sums[keys[0]].Add(ledger.Figures{Expected: -h.Deducted, Refused: -h.Deducted})
 	}
 	for k, f := range sums { // The order does not matter for sums.
 		if _, err := tx.Exec(`INSERT INTO handed VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET ms = ms + excluded.ms, expected = expected + excluded.expected,
