@@ -138,6 +138,9 @@ func addStatementDetails(ctx context.Context, v *state.View, kept *books.Books, 
 		if err != nil {
 			return err
 		}
+		for _, repair := range v.RepairsIn(workload.TenantName(st.Tenant), month) {
+			machines = joinRepaired(machines, repair)
+		}
 		for _, machine := range machines {
 			st.Machines = append(st.Machines, statementMachine(machine))
 		}
@@ -153,6 +156,37 @@ func addStatementDetails(ctx context.Context, v *state.View, kept *books.Books, 
 		}
 	}
 	return err
+}
+
+// joinRepaired gives a repaired machine one row, in the place of its first. The old board did no work while the new one
+// had a row too, so that time leaves the hours without work.
+func joinRepaired(rows []books.Machine, r state.Repair) []books.Machine {
+	isRepaired := func(row books.Machine) bool {
+		name := state.MachineName{Device: row.Device, MAC: row.MAC}
+		return name == r.Machine || slices.Contains(r.Former, name)
+	}
+	first := slices.IndexFunc(rows, isRepaired)
+	if first < 0 {
+		return rows
+	}
+	joined := books.Machine{MachineKey: rows[first].MachineKey}
+	joined.Device = r.Machine.Device
+	joined.MAC = r.Machine.MAC
+	twice := int64(r.Until - r.From)
+	for _, row := range rows {
+		if !isRepaired(row) {
+			continue
+		}
+		if (state.MachineName{Device: row.Device, MAC: row.MAC}) == r.Former[0] {
+			for _, status := range []ledger.Status{ledger.StatusDown, ledger.StatusUnknown, ledger.StatusCurtailed} {
+				dropped := min(row.Millis[status], twice)
+				row.Millis[status] -= dropped
+				twice -= dropped
+			}
+		}
+		joined.MachineSum = joined.Plus(row.MachineSum)
+	}
+	return slices.Insert(slices.DeleteFunc(rows, isRepaired), first, joined)
 }
 
 func statementJob(v *state.View, r books.Row) *sluicev1.StatementJob {

@@ -37,11 +37,15 @@ func (s *Sheet) AddMachine(k MachineKey, more MachineSum) {
 	if s.Machines == nil {
 		s.Machines = map[MachineKey]MachineSum{}
 	}
-	sum := s.Machines[k]
+	s.Machines[k] = s.Machines[k].Plus(more)
+}
+
+// Plus returns the sum of two rows.
+func (sum MachineSum) Plus(more MachineSum) MachineSum {
 	for status, millis := range more.Millis {
 		sum.Millis[status] += millis
 	}
 	sum.WattMillis += more.WattMillis
 	sum.EstimatedWattMillis += more.EstimatedWattMillis
-	s.Machines[k] = sum
+	return sum
 }

@@ -155,7 +155,7 @@ func (s *State) restate(span workload.Window, billed charges, why restatement) {
 			more := ledger.Booked{Revenue: s.amountDue(*h, l, why) - l.Revenue}
 			switch {
 			case more.Revenue == 0:
-			case l.Held > 0 || l.Use == revenue.UseGuarantee:
+			case l.Held > 0 || l.Use == revenue.UseMachineFee || l.Use == revenue.UseGuarantee:
 				standing = append(standing, entryOf(h.At, l, more))
 			default:
 				corrections = append(corrections, ledger.Correction{Hour: h.At, Was: *l, Got: more, SaleDay: s.sheetKey(h.At, l.Site).Day})

@@ -89,6 +89,7 @@ func (s *State) installBoard(p *BoardPlan) {
 	d := *s.repaired(p)
 	adopted := p.Machine.Payees != nil && p.Machine.Payees.Adopted
 	s.endBoardChanges(func(c BoardChange) bool { return c.Device == p.Machine.ID || c.MAC == p.MAC })
+	s.recordRepair(&p.Machine, &d, p.Listed)
 	for _, other := range p.Listed {
 		if other.ID != d.ID {
 			s.forgetDevice(other)
@@ -180,6 +181,7 @@ func (s *State) settleBoard(c BoardChange, registered *NodeRegistered) bool {
 		case found.SeemsGone() || !sameOwner():
 			continue
 		default: // The machine was connected to another node, and must not pay two fees.
+			s.recordRepair(&d, &found, []Device{found})
 			s.forgetDevice(d)
 		}
 		s.keepAdoption(id, c.Adopted && sameOwner())

@@ -164,6 +164,7 @@ func (s *State) trackHosting(old, d *Device) {
 		return
 	}
 	d.Hosting = s.hosts().of(d)
+	s.trackPresence(old, d)
 	if d.Hosting != nil && d.Owner() != old.Owner() && d.Reason.Code == workload.CodeHosted && s.Has(FeatureAccountLists) {
 		d.Reason = workload.Why(workload.CodeHosted, workload.FigTenant.Of(string(d.Owner()))) // A sale need not change its order.
 	}

@@ -129,6 +129,8 @@ type State struct {
 	Unplugged map[workload.DeviceID]string `json:"unplugged,omitempty"`
 	// Boards are the replacements of control boards that are under way. The list is replaced, never edited.
 	Boards []BoardChange `json:"boards,omitempty"`
+	// Repairs are the completed replacements in customers' machines, oldest first. The list is replaced, never edited.
+	Repairs []Repair `json:"repairs,omitempty"`
 	// Closed are the months whose books are signed; Late is the last entry of the log that
 	// gave an hour that was over a price.
 	Closed []ClosedMonth `json:"closed,omitempty"`
@@ -256,6 +258,10 @@ type Device struct {
 	NewBoard *NewBoard `json:"new_board,omitempty"`
 	// Hosting is set if a customer owns the device.
 	Hosting *Hosting `json:"hosting,omitempty"`
+	// HostedSince is when an ASIC on the network entered its customer's contract, and GoneSince when it stopped answering
+	// there. Both use the market clock, and need FeatureBoards.
+	HostedSince workload.Instant `json:"hosted_since,omitempty"`
+	GoneSince   workload.Instant `json:"gone_since,omitempty"`
 	// Payees is set for an ASIC that has reported its pools.
 	Payees *Payees `json:"payees,omitempty"`
 	// PredatesLists marks an ASIC that was there before FeatureAccountLists, until its pools are next compared.
