@@ -515,6 +515,86 @@ func (x *UndeleteDataSetResponse) GetGone() []string {
 	return nil
 }
 
+type TakeOverStoreRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeOverStoreRequest) Reset() {
+	*x = TakeOverStoreRequest{}
+	mi := &file_sluice_v1_data_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeOverStoreRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeOverStoreRequest) ProtoMessage() {}
+
+func (x *TakeOverStoreRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_data_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeOverStoreRequest.ProtoReflect.Descriptor instead.
+func (*TakeOverStoreRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{7}
+}
+
+type TakeOverStoreResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Prefixes      []string               `protobuf:"bytes,1,rep,name=prefixes,proto3" json:"prefixes,omitempty"` // the prefixes that the cluster now cleans
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeOverStoreResponse) Reset() {
+	*x = TakeOverStoreResponse{}
+	mi := &file_sluice_v1_data_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeOverStoreResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeOverStoreResponse) ProtoMessage() {}
+
+func (x *TakeOverStoreResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_data_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeOverStoreResponse.ProtoReflect.Descriptor instead.
+func (*TakeOverStoreResponse) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *TakeOverStoreResponse) GetPrefixes() []string {
+	if x != nil {
+		return x.Prefixes
+	}
+	return nil
+}
+
 type VerifyDataSetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -525,7 +605,7 @@ type VerifyDataSetRequest struct {
 
 func (x *VerifyDataSetRequest) Reset() {
 	*x = VerifyDataSetRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[7]
+	mi := &file_sluice_v1_data_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -537,7 +617,7 @@ func (x *VerifyDataSetRequest) String() string {
 func (*VerifyDataSetRequest) ProtoMessage() {}
 
 func (x *VerifyDataSetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[7]
+	mi := &file_sluice_v1_data_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -550,7 +630,7 @@ func (x *VerifyDataSetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyDataSetRequest.ProtoReflect.Descriptor instead.
 func (*VerifyDataSetRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *VerifyDataSetRequest) GetName() string {
@@ -578,7 +658,7 @@ type VerifyDataSetResponse struct {
 
 func (x *VerifyDataSetResponse) Reset() {
 	*x = VerifyDataSetResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[8]
+	mi := &file_sluice_v1_data_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -590,7 +670,7 @@ func (x *VerifyDataSetResponse) String() string {
 func (*VerifyDataSetResponse) ProtoMessage() {}
 
 func (x *VerifyDataSetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[8]
+	mi := &file_sluice_v1_data_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -603,7 +683,7 @@ func (x *VerifyDataSetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyDataSetResponse.ProtoReflect.Descriptor instead.
 func (*VerifyDataSetResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *VerifyDataSetResponse) GetDoneBytes() int64 {
@@ -643,7 +723,7 @@ type VerifiedCopy struct {
 
 func (x *VerifiedCopy) Reset() {
 	*x = VerifiedCopy{}
-	mi := &file_sluice_v1_data_proto_msgTypes[9]
+	mi := &file_sluice_v1_data_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +735,7 @@ func (x *VerifiedCopy) String() string {
 func (*VerifiedCopy) ProtoMessage() {}
 
 func (x *VerifiedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[9]
+	mi := &file_sluice_v1_data_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +748,7 @@ func (x *VerifiedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifiedCopy.ProtoReflect.Descriptor instead.
 func (*VerifiedCopy) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *VerifiedCopy) GetServer() string {
@@ -730,7 +810,7 @@ type LocateDataSetRequest struct {
 
 func (x *LocateDataSetRequest) Reset() {
 	*x = LocateDataSetRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[10]
+	mi := &file_sluice_v1_data_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -742,7 +822,7 @@ func (x *LocateDataSetRequest) String() string {
 func (*LocateDataSetRequest) ProtoMessage() {}
 
 func (x *LocateDataSetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[10]
+	mi := &file_sluice_v1_data_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -755,7 +835,7 @@ func (x *LocateDataSetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateDataSetRequest.ProtoReflect.Descriptor instead.
 func (*LocateDataSetRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LocateDataSetRequest) GetName() string {
@@ -784,7 +864,7 @@ type DataSetLocation struct {
 
 func (x *DataSetLocation) Reset() {
 	*x = DataSetLocation{}
-	mi := &file_sluice_v1_data_proto_msgTypes[11]
+	mi := &file_sluice_v1_data_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -796,7 +876,7 @@ func (x *DataSetLocation) String() string {
 func (*DataSetLocation) ProtoMessage() {}
 
 func (x *DataSetLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[11]
+	mi := &file_sluice_v1_data_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -809,7 +889,7 @@ func (x *DataSetLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataSetLocation.ProtoReflect.Descriptor instead.
 func (*DataSetLocation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DataSetLocation) GetSet() *DataSet {
@@ -853,7 +933,7 @@ type SaveDataSetRequest struct {
 
 func (x *SaveDataSetRequest) Reset() {
 	*x = SaveDataSetRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[12]
+	mi := &file_sluice_v1_data_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -865,7 +945,7 @@ func (x *SaveDataSetRequest) String() string {
 func (*SaveDataSetRequest) ProtoMessage() {}
 
 func (x *SaveDataSetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[12]
+	mi := &file_sluice_v1_data_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -878,7 +958,7 @@ func (x *SaveDataSetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveDataSetRequest.ProtoReflect.Descriptor instead.
 func (*SaveDataSetRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SaveDataSetRequest) GetName() string {
@@ -928,7 +1008,7 @@ type SaveDataSetResponse struct {
 
 func (x *SaveDataSetResponse) Reset() {
 	*x = SaveDataSetResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[13]
+	mi := &file_sluice_v1_data_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -940,7 +1020,7 @@ func (x *SaveDataSetResponse) String() string {
 func (*SaveDataSetResponse) ProtoMessage() {}
 
 func (x *SaveDataSetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[13]
+	mi := &file_sluice_v1_data_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -953,7 +1033,7 @@ func (x *SaveDataSetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveDataSetResponse.ProtoReflect.Descriptor instead.
 func (*SaveDataSetResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SaveDataSetResponse) GetDoneBytes() int64 {
@@ -998,7 +1078,7 @@ type OpenUploadRequest struct {
 
 func (x *OpenUploadRequest) Reset() {
 	*x = OpenUploadRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[14]
+	mi := &file_sluice_v1_data_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1010,7 +1090,7 @@ func (x *OpenUploadRequest) String() string {
 func (*OpenUploadRequest) ProtoMessage() {}
 
 func (x *OpenUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[14]
+	mi := &file_sluice_v1_data_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1023,7 +1103,7 @@ func (x *OpenUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenUploadRequest.ProtoReflect.Descriptor instead.
 func (*OpenUploadRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *OpenUploadRequest) GetName() string {
@@ -1083,7 +1163,7 @@ type OpenUploadResponse struct {
 
 func (x *OpenUploadResponse) Reset() {
 	*x = OpenUploadResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[15]
+	mi := &file_sluice_v1_data_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1095,7 +1175,7 @@ func (x *OpenUploadResponse) String() string {
 func (*OpenUploadResponse) ProtoMessage() {}
 
 func (x *OpenUploadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[15]
+	mi := &file_sluice_v1_data_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1108,7 +1188,7 @@ func (x *OpenUploadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenUploadResponse.ProtoReflect.Descriptor instead.
 func (*OpenUploadResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OpenUploadResponse) GetDir() string {
@@ -1155,7 +1235,7 @@ type CheckRoomRequest struct {
 
 func (x *CheckRoomRequest) Reset() {
 	*x = CheckRoomRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[16]
+	mi := &file_sluice_v1_data_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1167,7 +1247,7 @@ func (x *CheckRoomRequest) String() string {
 func (*CheckRoomRequest) ProtoMessage() {}
 
 func (x *CheckRoomRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[16]
+	mi := &file_sluice_v1_data_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1180,7 +1260,7 @@ func (x *CheckRoomRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckRoomRequest.ProtoReflect.Descriptor instead.
 func (*CheckRoomRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CheckRoomRequest) GetBytes() int64 {
@@ -1200,7 +1280,7 @@ type CheckRoomResponse struct {
 
 func (x *CheckRoomResponse) Reset() {
 	*x = CheckRoomResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[17]
+	mi := &file_sluice_v1_data_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1212,7 +1292,7 @@ func (x *CheckRoomResponse) String() string {
 func (*CheckRoomResponse) ProtoMessage() {}
 
 func (x *CheckRoomResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[17]
+	mi := &file_sluice_v1_data_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1225,7 +1305,7 @@ func (x *CheckRoomResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckRoomResponse.ProtoReflect.Descriptor instead.
 func (*CheckRoomResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CheckRoomResponse) GetRoomBytes() int64 {
@@ -1257,7 +1337,7 @@ type PieceRequest struct {
 
 func (x *PieceRequest) Reset() {
 	*x = PieceRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[18]
+	mi := &file_sluice_v1_data_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1349,7 @@ func (x *PieceRequest) String() string {
 func (*PieceRequest) ProtoMessage() {}
 
 func (x *PieceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[18]
+	mi := &file_sluice_v1_data_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1362,7 @@ func (x *PieceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PieceRequest.ProtoReflect.Descriptor instead.
 func (*PieceRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PieceRequest) GetDir() string {
@@ -1344,7 +1424,7 @@ type PieceLink struct {
 
 func (x *PieceLink) Reset() {
 	*x = PieceLink{}
-	mi := &file_sluice_v1_data_proto_msgTypes[19]
+	mi := &file_sluice_v1_data_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1356,7 +1436,7 @@ func (x *PieceLink) String() string {
 func (*PieceLink) ProtoMessage() {}
 
 func (x *PieceLink) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[19]
+	mi := &file_sluice_v1_data_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1369,7 +1449,7 @@ func (x *PieceLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PieceLink.ProtoReflect.Descriptor instead.
 func (*PieceLink) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PieceLink) GetUrl() string {
@@ -1397,7 +1477,7 @@ type PieceChunk struct {
 
 func (x *PieceChunk) Reset() {
 	*x = PieceChunk{}
-	mi := &file_sluice_v1_data_proto_msgTypes[20]
+	mi := &file_sluice_v1_data_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1409,7 +1489,7 @@ func (x *PieceChunk) String() string {
 func (*PieceChunk) ProtoMessage() {}
 
 func (x *PieceChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[20]
+	mi := &file_sluice_v1_data_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1422,7 +1502,7 @@ func (x *PieceChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PieceChunk.ProtoReflect.Descriptor instead.
 func (*PieceChunk) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PieceChunk) GetPiece() *PieceRequest {
@@ -1454,7 +1534,7 @@ type PutPieceResponse struct {
 
 func (x *PutPieceResponse) Reset() {
 	*x = PutPieceResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[21]
+	mi := &file_sluice_v1_data_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1466,7 +1546,7 @@ func (x *PutPieceResponse) String() string {
 func (*PutPieceResponse) ProtoMessage() {}
 
 func (x *PutPieceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[21]
+	mi := &file_sluice_v1_data_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1479,7 +1559,7 @@ func (x *PutPieceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutPieceResponse.ProtoReflect.Descriptor instead.
 func (*PutPieceResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{23}
 }
 
 type FinishUploadRequest struct {
@@ -1500,7 +1580,7 @@ type FinishUploadRequest struct {
 
 func (x *FinishUploadRequest) Reset() {
 	*x = FinishUploadRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[22]
+	mi := &file_sluice_v1_data_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1592,7 @@ func (x *FinishUploadRequest) String() string {
 func (*FinishUploadRequest) ProtoMessage() {}
 
 func (x *FinishUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[22]
+	mi := &file_sluice_v1_data_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1605,7 @@ func (x *FinishUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUploadRequest.ProtoReflect.Descriptor instead.
 func (*FinishUploadRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FinishUploadRequest) GetDir() string {
@@ -1612,7 +1692,7 @@ type SaveState struct {
 
 func (x *SaveState) Reset() {
 	*x = SaveState{}
-	mi := &file_sluice_v1_data_proto_msgTypes[23]
+	mi := &file_sluice_v1_data_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1624,7 +1704,7 @@ func (x *SaveState) String() string {
 func (*SaveState) ProtoMessage() {}
 
 func (x *SaveState) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[23]
+	mi := &file_sluice_v1_data_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1637,7 +1717,7 @@ func (x *SaveState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveState.ProtoReflect.Descriptor instead.
 func (*SaveState) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SaveState) GetPath() string {
@@ -1685,7 +1765,7 @@ type ReportCacheRequest struct {
 
 func (x *ReportCacheRequest) Reset() {
 	*x = ReportCacheRequest{}
-	mi := &file_sluice_v1_data_proto_msgTypes[24]
+	mi := &file_sluice_v1_data_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1697,7 +1777,7 @@ func (x *ReportCacheRequest) String() string {
 func (*ReportCacheRequest) ProtoMessage() {}
 
 func (x *ReportCacheRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[24]
+	mi := &file_sluice_v1_data_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1710,7 +1790,7 @@ func (x *ReportCacheRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCacheRequest.ProtoReflect.Descriptor instead.
 func (*ReportCacheRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReportCacheRequest) GetCached() []string {
@@ -1739,7 +1819,7 @@ type TransferFault struct {
 
 func (x *TransferFault) Reset() {
 	*x = TransferFault{}
-	mi := &file_sluice_v1_data_proto_msgTypes[25]
+	mi := &file_sluice_v1_data_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1751,7 +1831,7 @@ func (x *TransferFault) String() string {
 func (*TransferFault) ProtoMessage() {}
 
 func (x *TransferFault) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[25]
+	mi := &file_sluice_v1_data_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1764,7 +1844,7 @@ func (x *TransferFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferFault.ProtoReflect.Descriptor instead.
 func (*TransferFault) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *TransferFault) GetDir() string {
@@ -1803,7 +1883,7 @@ type ReportCacheResponse struct {
 
 func (x *ReportCacheResponse) Reset() {
 	*x = ReportCacheResponse{}
-	mi := &file_sluice_v1_data_proto_msgTypes[26]
+	mi := &file_sluice_v1_data_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1815,7 +1895,7 @@ func (x *ReportCacheResponse) String() string {
 func (*ReportCacheResponse) ProtoMessage() {}
 
 func (x *ReportCacheResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[26]
+	mi := &file_sluice_v1_data_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1828,7 +1908,7 @@ func (x *ReportCacheResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCacheResponse.ProtoReflect.Descriptor instead.
 func (*ReportCacheResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{26}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{28}
 }
 
 // A whole copy of a job's files in the store.
@@ -1851,7 +1931,7 @@ type SafeCopy struct {
 
 func (x *SafeCopy) Reset() {
 	*x = SafeCopy{}
-	mi := &file_sluice_v1_data_proto_msgTypes[27]
+	mi := &file_sluice_v1_data_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1863,7 +1943,7 @@ func (x *SafeCopy) String() string {
 func (*SafeCopy) ProtoMessage() {}
 
 func (x *SafeCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_data_proto_msgTypes[27]
+	mi := &file_sluice_v1_data_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1876,7 +1956,7 @@ func (x *SafeCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SafeCopy.ProtoReflect.Descriptor instead.
 func (*SafeCopy) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_data_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_data_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SafeCopy) GetKind() string {
@@ -2005,7 +2085,10 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"request_id\x18\x03 \x01(\tR\trequestId\"U\n" +
 	"\x17UndeleteDataSetResponse\x12&\n" +
 	"\x04sets\x18\x01 \x03(\v2\x12.sluice.v1.DataSetR\x04sets\x12\x12\n" +
-	"\x04gone\x18\x02 \x03(\tR\x04gone\"B\n" +
+	"\x04gone\x18\x02 \x03(\tR\x04gone\"\x16\n" +
+	"\x14TakeOverStoreRequest\"3\n" +
+	"\x15TakeOverStoreResponse\x12\x1a\n" +
+	"\bprefixes\x18\x01 \x03(\tR\bprefixes\"B\n" +
 	"\x14VerifyDataSetRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\"\x81\x01\n" +
@@ -2120,12 +2203,13 @@ const file_sluice_v1_data_proto_rawDesc = "" +
 	"\bquiet_ms\x18\t \x01(\x03R\aquietMs\x12\x19\n" +
 	"\bsaved_ms\x18\n" +
 	" \x01(\x03R\asavedMs\x12\x16\n" +
-	"\x06paired\x18\v \x01(\bR\x06paired2\xfe\a\n" +
+	"\x06paired\x18\v \x01(\bR\x06paired2\xd2\b\n" +
 	"\x04Data\x12O\n" +
 	"\fListDataSets\x12\x1e.sluice.v1.ListDataSetsRequest\x1a\x1f.sluice.v1.ListDataSetsResponse\x12D\n" +
 	"\rDeleteDataSet\x12\x1f.sluice.v1.DeleteDataSetRequest\x1a\x12.sluice.v1.DataSet\x12X\n" +
 	"\x0fUndeleteDataSet\x12!.sluice.v1.UndeleteDataSetRequest\x1a\".sluice.v1.UndeleteDataSetResponse\x12T\n" +
-	"\rVerifyDataSet\x12\x1f.sluice.v1.VerifyDataSetRequest\x1a .sluice.v1.VerifyDataSetResponse0\x01\x12L\n" +
+	"\rVerifyDataSet\x12\x1f.sluice.v1.VerifyDataSetRequest\x1a .sluice.v1.VerifyDataSetResponse0\x01\x12R\n" +
+	"\rTakeOverStore\x12\x1f.sluice.v1.TakeOverStoreRequest\x1a .sluice.v1.TakeOverStoreResponse\x12L\n" +
 	"\rLocateDataSet\x12\x1f.sluice.v1.LocateDataSetRequest\x1a\x1a.sluice.v1.DataSetLocation\x12I\n" +
 	"\n" +
 	"OpenUpload\x12\x1c.sluice.v1.OpenUploadRequest\x1a\x1d.sluice.v1.OpenUploadResponse\x12:\n" +
@@ -2151,7 +2235,7 @@ func file_sluice_v1_data_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_data_proto_rawDescData
 }
 
-var file_sluice_v1_data_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_sluice_v1_data_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_sluice_v1_data_proto_goTypes = []any{
 	(*DataSet)(nil),                 // 0: sluice.v1.DataSet
 	(*ListDataSetsRequest)(nil),     // 1: sluice.v1.ListDataSetsRequest
@@ -2160,68 +2244,72 @@ var file_sluice_v1_data_proto_goTypes = []any{
 	(*DeleteDataSetRequest)(nil),    // 4: sluice.v1.DeleteDataSetRequest
 	(*UndeleteDataSetRequest)(nil),  // 5: sluice.v1.UndeleteDataSetRequest
 	(*UndeleteDataSetResponse)(nil), // 6: sluice.v1.UndeleteDataSetResponse
-	(*VerifyDataSetRequest)(nil),    // 7: sluice.v1.VerifyDataSetRequest
-	(*VerifyDataSetResponse)(nil),   // 8: sluice.v1.VerifyDataSetResponse
-	(*VerifiedCopy)(nil),            // 9: sluice.v1.VerifiedCopy
-	(*LocateDataSetRequest)(nil),    // 10: sluice.v1.LocateDataSetRequest
-	(*DataSetLocation)(nil),         // 11: sluice.v1.DataSetLocation
-	(*SaveDataSetRequest)(nil),      // 12: sluice.v1.SaveDataSetRequest
-	(*SaveDataSetResponse)(nil),     // 13: sluice.v1.SaveDataSetResponse
-	(*OpenUploadRequest)(nil),       // 14: sluice.v1.OpenUploadRequest
-	(*OpenUploadResponse)(nil),      // 15: sluice.v1.OpenUploadResponse
-	(*CheckRoomRequest)(nil),        // 16: sluice.v1.CheckRoomRequest
-	(*CheckRoomResponse)(nil),       // 17: sluice.v1.CheckRoomResponse
-	(*PieceRequest)(nil),            // 18: sluice.v1.PieceRequest
-	(*PieceLink)(nil),               // 19: sluice.v1.PieceLink
-	(*PieceChunk)(nil),              // 20: sluice.v1.PieceChunk
-	(*PutPieceResponse)(nil),        // 21: sluice.v1.PutPieceResponse
-	(*FinishUploadRequest)(nil),     // 22: sluice.v1.FinishUploadRequest
-	(*SaveState)(nil),               // 23: sluice.v1.SaveState
-	(*ReportCacheRequest)(nil),      // 24: sluice.v1.ReportCacheRequest
-	(*TransferFault)(nil),           // 25: sluice.v1.TransferFault
-	(*ReportCacheResponse)(nil),     // 26: sluice.v1.ReportCacheResponse
-	(*SafeCopy)(nil),                // 27: sluice.v1.SafeCopy
+	(*TakeOverStoreRequest)(nil),    // 7: sluice.v1.TakeOverStoreRequest
+	(*TakeOverStoreResponse)(nil),   // 8: sluice.v1.TakeOverStoreResponse
+	(*VerifyDataSetRequest)(nil),    // 9: sluice.v1.VerifyDataSetRequest
+	(*VerifyDataSetResponse)(nil),   // 10: sluice.v1.VerifyDataSetResponse
+	(*VerifiedCopy)(nil),            // 11: sluice.v1.VerifiedCopy
+	(*LocateDataSetRequest)(nil),    // 12: sluice.v1.LocateDataSetRequest
+	(*DataSetLocation)(nil),         // 13: sluice.v1.DataSetLocation
+	(*SaveDataSetRequest)(nil),      // 14: sluice.v1.SaveDataSetRequest
+	(*SaveDataSetResponse)(nil),     // 15: sluice.v1.SaveDataSetResponse
+	(*OpenUploadRequest)(nil),       // 16: sluice.v1.OpenUploadRequest
+	(*OpenUploadResponse)(nil),      // 17: sluice.v1.OpenUploadResponse
+	(*CheckRoomRequest)(nil),        // 18: sluice.v1.CheckRoomRequest
+	(*CheckRoomResponse)(nil),       // 19: sluice.v1.CheckRoomResponse
+	(*PieceRequest)(nil),            // 20: sluice.v1.PieceRequest
+	(*PieceLink)(nil),               // 21: sluice.v1.PieceLink
+	(*PieceChunk)(nil),              // 22: sluice.v1.PieceChunk
+	(*PutPieceResponse)(nil),        // 23: sluice.v1.PutPieceResponse
+	(*FinishUploadRequest)(nil),     // 24: sluice.v1.FinishUploadRequest
+	(*SaveState)(nil),               // 25: sluice.v1.SaveState
+	(*ReportCacheRequest)(nil),      // 26: sluice.v1.ReportCacheRequest
+	(*TransferFault)(nil),           // 27: sluice.v1.TransferFault
+	(*ReportCacheResponse)(nil),     // 28: sluice.v1.ReportCacheResponse
+	(*SafeCopy)(nil),                // 29: sluice.v1.SafeCopy
 }
 var file_sluice_v1_data_proto_depIdxs = []int32{
 	0,  // 0: sluice.v1.ListDataSetsResponse.sets:type_name -> sluice.v1.DataSet
 	3,  // 1: sluice.v1.ListDataSetsResponse.shares:type_name -> sluice.v1.DataShare
 	0,  // 2: sluice.v1.UndeleteDataSetResponse.sets:type_name -> sluice.v1.DataSet
-	9,  // 3: sluice.v1.VerifyDataSetResponse.copies:type_name -> sluice.v1.VerifiedCopy
+	11, // 3: sluice.v1.VerifyDataSetResponse.copies:type_name -> sluice.v1.VerifiedCopy
 	0,  // 4: sluice.v1.DataSetLocation.set:type_name -> sluice.v1.DataSet
 	0,  // 5: sluice.v1.SaveDataSetResponse.set:type_name -> sluice.v1.DataSet
-	18, // 6: sluice.v1.PieceChunk.piece:type_name -> sluice.v1.PieceRequest
-	23, // 7: sluice.v1.FinishUploadRequest.saves:type_name -> sluice.v1.SaveState
-	25, // 8: sluice.v1.ReportCacheRequest.faults:type_name -> sluice.v1.TransferFault
+	20, // 6: sluice.v1.PieceChunk.piece:type_name -> sluice.v1.PieceRequest
+	25, // 7: sluice.v1.FinishUploadRequest.saves:type_name -> sluice.v1.SaveState
+	27, // 8: sluice.v1.ReportCacheRequest.faults:type_name -> sluice.v1.TransferFault
 	1,  // 9: sluice.v1.Data.ListDataSets:input_type -> sluice.v1.ListDataSetsRequest
 	4,  // 10: sluice.v1.Data.DeleteDataSet:input_type -> sluice.v1.DeleteDataSetRequest
 	5,  // 11: sluice.v1.Data.UndeleteDataSet:input_type -> sluice.v1.UndeleteDataSetRequest
-	7,  // 12: sluice.v1.Data.VerifyDataSet:input_type -> sluice.v1.VerifyDataSetRequest
-	10, // 13: sluice.v1.Data.LocateDataSet:input_type -> sluice.v1.LocateDataSetRequest
-	14, // 14: sluice.v1.Data.OpenUpload:input_type -> sluice.v1.OpenUploadRequest
-	18, // 15: sluice.v1.Data.LinkPiece:input_type -> sluice.v1.PieceRequest
-	22, // 16: sluice.v1.Data.FinishUpload:input_type -> sluice.v1.FinishUploadRequest
-	20, // 17: sluice.v1.Data.PutPiece:input_type -> sluice.v1.PieceChunk
-	18, // 18: sluice.v1.Data.GetPiece:input_type -> sluice.v1.PieceRequest
-	18, // 19: sluice.v1.Data.ListPieces:input_type -> sluice.v1.PieceRequest
-	18, // 20: sluice.v1.Data.VerifyPieces:input_type -> sluice.v1.PieceRequest
-	16, // 21: sluice.v1.Data.CheckRoom:input_type -> sluice.v1.CheckRoomRequest
-	24, // 22: sluice.v1.Data.ReportCache:input_type -> sluice.v1.ReportCacheRequest
-	2,  // 23: sluice.v1.Data.ListDataSets:output_type -> sluice.v1.ListDataSetsResponse
-	0,  // 24: sluice.v1.Data.DeleteDataSet:output_type -> sluice.v1.DataSet
-	6,  // 25: sluice.v1.Data.UndeleteDataSet:output_type -> sluice.v1.UndeleteDataSetResponse
-	8,  // 26: sluice.v1.Data.VerifyDataSet:output_type -> sluice.v1.VerifyDataSetResponse
-	11, // 27: sluice.v1.Data.LocateDataSet:output_type -> sluice.v1.DataSetLocation
-	15, // 28: sluice.v1.Data.OpenUpload:output_type -> sluice.v1.OpenUploadResponse
-	19, // 29: sluice.v1.Data.LinkPiece:output_type -> sluice.v1.PieceLink
-	0,  // 30: sluice.v1.Data.FinishUpload:output_type -> sluice.v1.DataSet
-	21, // 31: sluice.v1.Data.PutPiece:output_type -> sluice.v1.PutPieceResponse
-	20, // 32: sluice.v1.Data.GetPiece:output_type -> sluice.v1.PieceChunk
-	20, // 33: sluice.v1.Data.ListPieces:output_type -> sluice.v1.PieceChunk
-	9,  // 34: sluice.v1.Data.VerifyPieces:output_type -> sluice.v1.VerifiedCopy
-	17, // 35: sluice.v1.Data.CheckRoom:output_type -> sluice.v1.CheckRoomResponse
-	26, // 36: sluice.v1.Data.ReportCache:output_type -> sluice.v1.ReportCacheResponse
-	23, // [23:37] is the sub-list for method output_type
-	9,  // [9:23] is the sub-list for method input_type
+	9,  // 12: sluice.v1.Data.VerifyDataSet:input_type -> sluice.v1.VerifyDataSetRequest
+	7,  // 13: sluice.v1.Data.TakeOverStore:input_type -> sluice.v1.TakeOverStoreRequest
+	12, // 14: sluice.v1.Data.LocateDataSet:input_type -> sluice.v1.LocateDataSetRequest
+	16, // 15: sluice.v1.Data.OpenUpload:input_type -> sluice.v1.OpenUploadRequest
+	20, // 16: sluice.v1.Data.LinkPiece:input_type -> sluice.v1.PieceRequest
+	24, // 17: sluice.v1.Data.FinishUpload:input_type -> sluice.v1.FinishUploadRequest
+	22, // 18: sluice.v1.Data.PutPiece:input_type -> sluice.v1.PieceChunk
+	20, // 19: sluice.v1.Data.GetPiece:input_type -> sluice.v1.PieceRequest
+	20, // 20: sluice.v1.Data.ListPieces:input_type -> sluice.v1.PieceRequest
+	20, // 21: sluice.v1.Data.VerifyPieces:input_type -> sluice.v1.PieceRequest
+	18, // 22: sluice.v1.Data.CheckRoom:input_type -> sluice.v1.CheckRoomRequest
+	26, // 23: sluice.v1.Data.ReportCache:input_type -> sluice.v1.ReportCacheRequest
+	2,  // 24: sluice.v1.Data.ListDataSets:output_type -> sluice.v1.ListDataSetsResponse
+	0,  // 25: sluice.v1.Data.DeleteDataSet:output_type -> sluice.v1.DataSet
+	6,  // 26: sluice.v1.Data.UndeleteDataSet:output_type -> sluice.v1.UndeleteDataSetResponse
+	10, // 27: sluice.v1.Data.VerifyDataSet:output_type -> sluice.v1.VerifyDataSetResponse
+	8,  // 28: sluice.v1.Data.TakeOverStore:output_type -> sluice.v1.TakeOverStoreResponse
+	13, // 29: sluice.v1.Data.LocateDataSet:output_type -> sluice.v1.DataSetLocation
+	17, // 30: sluice.v1.Data.OpenUpload:output_type -> sluice.v1.OpenUploadResponse
+	21, // 31: sluice.v1.Data.LinkPiece:output_type -> sluice.v1.PieceLink
+	0,  // 32: sluice.v1.Data.FinishUpload:output_type -> sluice.v1.DataSet
+	23, // 33: sluice.v1.Data.PutPiece:output_type -> sluice.v1.PutPieceResponse
+	22, // 34: sluice.v1.Data.GetPiece:output_type -> sluice.v1.PieceChunk
+	22, // 35: sluice.v1.Data.ListPieces:output_type -> sluice.v1.PieceChunk
+	11, // 36: sluice.v1.Data.VerifyPieces:output_type -> sluice.v1.VerifiedCopy
+	19, // 37: sluice.v1.Data.CheckRoom:output_type -> sluice.v1.CheckRoomResponse
+	28, // 38: sluice.v1.Data.ReportCache:output_type -> sluice.v1.ReportCacheResponse
+	24, // [24:39] is the sub-list for method output_type
+	9,  // [9:24] is the sub-list for method input_type
 	9,  // [9:9] is the sub-list for extension type_name
 	9,  // [9:9] is the sub-list for extension extendee
 	0,  // [0:9] is the sub-list for field type_name
@@ -2238,7 +2326,7 @@ func file_sluice_v1_data_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_data_proto_rawDesc), len(file_sluice_v1_data_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -23,6 +23,7 @@ const (
 	Data_DeleteDataSet_FullMethodName   = "/sluice.v1.Data/DeleteDataSet"
 	Data_UndeleteDataSet_FullMethodName = "/sluice.v1.Data/UndeleteDataSet"
 	Data_VerifyDataSet_FullMethodName   = "/sluice.v1.Data/VerifyDataSet"
+	Data_TakeOverStore_FullMethodName   = "/sluice.v1.Data/TakeOverStore"
 	Data_LocateDataSet_FullMethodName   = "/sluice.v1.Data/LocateDataSet"
 	Data_OpenUpload_FullMethodName      = "/sluice.v1.Data/OpenUpload"
 	Data_LinkPiece_FullMethodName       = "/sluice.v1.Data/LinkPiece"
@@ -51,6 +52,9 @@ type DataClient interface {
 	UndeleteDataSet(ctx context.Context, in *UndeleteDataSetRequest, opts ...grpc.CallOption) (*UndeleteDataSetResponse, error)
 	// VerifyDataSet reads every stored piece of a data set, and repairs what it can. It has no REST form.
 	VerifyDataSet(ctx context.Context, in *VerifyDataSetRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[VerifyDataSetResponse], error)
+	// TakeOverStore states that no other cluster uses the bucket's prefixes from before a restore. The cluster then deletes
+	// what it does not need there. It has no REST form.
+	TakeOverStore(ctx context.Context, in *TakeOverStoreRequest, opts ...grpc.CallOption) (*TakeOverStoreResponse, error)
 	// LocateDataSet says where GetPiece finds a version of a data set. It has no REST form.
 	LocateDataSet(ctx context.Context, in *LocateDataSetRequest, opts ...grpc.CallOption) (*DataSetLocation, error)
 	// OpenUpload begins or continues an upload, and lists the pieces that it need not send.
@@ -129,6 +133,16 @@ func (c *dataClient) VerifyDataSet(ctx context.Context, in *VerifyDataSetRequest
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Data_VerifyDataSetClient = grpc.ServerStreamingClient[VerifyDataSetResponse]
+
+func (c *dataClient) TakeOverStore(ctx context.Context, in *TakeOverStoreRequest, opts ...grpc.CallOption) (*TakeOverStoreResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(TakeOverStoreResponse)
+	err := c.cc.Invoke(ctx, Data_TakeOverStore_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
 
 func (c *dataClient) LocateDataSet(ctx context.Context, in *LocateDataSetRequest, opts ...grpc.CallOption) (*DataSetLocation, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -267,6 +281,9 @@ type DataServer interface {
 	UndeleteDataSet(context.Context, *UndeleteDataSetRequest) (*UndeleteDataSetResponse, error)
 	// VerifyDataSet reads every stored piece of a data set, and repairs what it can. It has no REST form.
 	VerifyDataSet(*VerifyDataSetRequest, grpc.ServerStreamingServer[VerifyDataSetResponse]) error
+	// TakeOverStore states that no other cluster uses the bucket's prefixes from before a restore. The cluster then deletes
+	// what it does not need there. It has no REST form.
+	TakeOverStore(context.Context, *TakeOverStoreRequest) (*TakeOverStoreResponse, error)
 	// LocateDataSet says where GetPiece finds a version of a data set. It has no REST form.
 	LocateDataSet(context.Context, *LocateDataSetRequest) (*DataSetLocation, error)
 	// OpenUpload begins or continues an upload, and lists the pieces that it need not send.
@@ -308,6 +325,9 @@ func (UnimplementedDataServer) UndeleteDataSet(context.Context, *UndeleteDataSet
 }
 func (UnimplementedDataServer) VerifyDataSet(*VerifyDataSetRequest, grpc.ServerStreamingServer[VerifyDataSetResponse]) error {
 	return status.Error(codes.Unimplemented, "method VerifyDataSet not implemented")
+}
+func (UnimplementedDataServer) TakeOverStore(context.Context, *TakeOverStoreRequest) (*TakeOverStoreResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method TakeOverStore not implemented")
 }
 func (UnimplementedDataServer) LocateDataSet(context.Context, *LocateDataSetRequest) (*DataSetLocation, error) {
 	return nil, status.Error(codes.Unimplemented, "method LocateDataSet not implemented")
@@ -424,6 +444,24 @@ func _Data_VerifyDataSet_Handler(srv interface{}, stream grpc.ServerStream) erro
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Data_VerifyDataSetServer = grpc.ServerStreamingServer[VerifyDataSetResponse]
+
+func _Data_TakeOverStore_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(TakeOverStoreRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(DataServer).TakeOverStore(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Data_TakeOverStore_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(DataServer).TakeOverStore(ctx, req.(*TakeOverStoreRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
 
 func _Data_LocateDataSet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(LocateDataSetRequest)
@@ -598,6 +636,10 @@ var Data_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "UndeleteDataSet",
 			Handler:    _Data_UndeleteDataSet_Handler,
+		},
+		{
+			MethodName: "TakeOverStore",
+			Handler:    _Data_TakeOverStore_Handler,
 		},
 		{
 			MethodName: "LocateDataSet",

@@ -111,3 +111,11 @@ func TestPythonSharesTheLoginAndTheVersions(t *testing.T) {
 	earlier := []string{"names@53b591e063b5", "links@30bbb40a69b7"}
 	expect.Equal(t, "the versions that earlier clients give", []string{versions[0], versions[2]}, earlier)
 }
+
+func TestATakeOverNeedsAnEarlierPrefix(t *testing.T) {
+	t.Parallel()
+	a := lone(newHome(t)).cli().run("", "data", "take-over", "--yes")
+	if want := "there is nothing to take over"; a.code == 0 || !strings.Contains(a.err, want) {
+		t.Errorf("got exit code %d and %q, want a refusal with %q", a.code, a.err, want)
+	}
+}

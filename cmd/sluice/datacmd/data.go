@@ -15,7 +15,8 @@ import (
 // Command returns the command `sluice data`.
 func Command(a *command.App) *cobra.Command {
 	return a.WithClientFlags(command.Noun("data", "Upload, list and delete the datasets that jobs read",
-		uploadCommand(a), saveCommand(a), downloadCommand(a), listCommand(a), deleteCommand(a), undeleteCommand(a), verifyCommand(a)))
+		uploadCommand(a), saveCommand(a), downloadCommand(a), listCommand(a), deleteCommand(a), undeleteCommand(a), verifyCommand(a),
+		takeOverCommand(a)))
 }
 
 // pinnedName is the form that --data takes.

@@ -44,6 +44,7 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Data/DeleteDataSet":   submitters,
 	"/sluice.v1.Data/UndeleteDataSet": submitters,
 	"/sluice.v1.Data/VerifyDataSet":   submitters,
+	"/sluice.v1.Data/TakeOverStore":   {Admin},
 	"/sluice.v1.Data/VerifyPieces":    servers,
 	"/sluice.v1.Data/LocateDataSet":   submitters,
 	"/sluice.v1.Data/OpenUpload":      uploaders,

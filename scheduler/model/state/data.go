@@ -18,6 +18,8 @@ type Data struct {
 	// Borrowed says that the original of this restored cluster may still use Prefix. It then serves only on the servers'
 	// own disks, and a move to a bucket draws a new one.
 	Borrowed bool `json:"borrowed,omitempty"`
+	// OwnsEarlier is an admin's statement that no other cluster uses the Earlier prefixes, so sweeps clean them in a bucket too.
+	OwnsEarlier bool `json:"owns_earlier,omitempty"`
 	// Earlier holds the prefixes from before a restore, each with the last log index that this state knows of it.
 	Earlier map[string]uint64 `json:"earlier,omitempty"`
 	// Bucket is the address for new uploads. Without one they go to the servers.
@@ -99,6 +101,8 @@ type DataChanged struct {
 	Evict    []TreeID       `json:"evict,omitempty" since:"15"`
 	Undelete *SetUndeleted  `json:"undelete,omitempty" since:"16"`
 	Verified *TreesVerified `json:"verified,omitempty" since:"16"`
+	// TakeOver sets Data.OwnsEarlier.
+	TakeOver bool `json:"take_over,omitempty" since:"17"`
 }
 
 // StorePlaced says where new uploads go. Its random Prefix counts only if the state has none.
@@ -140,6 +144,8 @@ func (s *State) applyData(c DataChanged, actor workload.UserID) Result {
 		err = s.undeleteSet(*c.Undelete)
 	case c.Verified != nil:
 		s.Data.recordVerified(*c.Verified)
+	case c.TakeOver:
+		err = s.Data.takeOver()
 	}
 	if err != nil {
 		return refuse(err)
@@ -163,6 +169,7 @@ func (d *Data) revive(index uint64) {
 		d.Earlier = withEntry(d.Earlier, d.Prefix, index)
 	}
 	d.Prefix, d.Borrowed, d.Uploads = "", false, nil
+	d.OwnsEarlier = false
 }
 
 // withEntry returns a copy of a map with one entry set.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/sluice-project/sluice/workload"
 )
 
 // StoreResumed lets a revived cluster go on below a prefix that it had before, so that uploads reuse its pieces and sweeps
@@ -111,4 +113,12 @@ func (set DataSet) increments() []SetVersion {
 		}
 	}
 	return versions
+}
+
+func (d *Data) takeOver() *workload.Error {
+	if d.Bucket == "" || len(d.Earlier) == 0 {
+		return workload.Errorf(workload.Conflict, "there is nothing to take over: the data store has no bucket with a prefix from before a restore")
+	}
+	d.OwnsEarlier = true
+	return nil
 }

@@ -131,13 +131,17 @@ func (j *Job) Trees() []workload.Tree {
 	return trees
 }
 
+// CleansEarlier reports whether sweeps clean the Earlier prefixes in a place. The original of a restored cluster may use the
+// bucket, but not this server's disk.
+func (d *Data) CleansEarlier(bucket bool) bool { return !bucket || d.OwnsEarlier }
+
 // MayCollect reports whether this cluster has opened an upload and closed it again. A piece of such an upload that
 // no live tree lists can never be needed again, so even a server with an old view may delete it.
 func (s *State) MayCollect(id TreeID, bucket bool) bool {
 	prefix, _, _ := strings.Cut(id.Dir, "/")
 	if prefix != s.Data.Prefix {
 		last, own := s.Data.Earlier[prefix]
-		return own && !bucket && id.Upload <= last // The original may use the bucket, but not this server's disk.
+		return own && s.Data.CleansEarlier(bucket) && id.Upload <= last
 	}
 	if bucket && s.Data.Borrowed { // A server may have a bucket's address before the log has.
 		return false

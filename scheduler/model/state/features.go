@@ -177,6 +177,8 @@ const (
 
 	FeatureRejectRates Feature = Version17 // The ledger leaves out the work that pools reject.
 
+	FeatureStoreTakeOver Feature = Version17 // An admin can state that no other cluster uses the store's earlier prefixes.
+
 	FeatureRunReports Feature = Version17 // After a restore, the nodes report the runs that the backup lacks.
 
 	FeatureKeptGPUs        Feature = Version17 // A replica that has exited keeps its GPUs for its restart.

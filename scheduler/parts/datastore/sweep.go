@@ -118,7 +118,7 @@ func (s *sweep) run(ctx context.Context) ([]state.TreeID, error) {
 
 // visit reads a directory, unless it was whole and nothing has changed.
 func (s *sweep) visit(ctx context.Context, dir string, live []workload.Tree) error {
-	last, now := s.read[dir], reading{record: fmt.Sprint(s.view.Data.Uploads[dir].Upload, live), whole: true}
+	last, now := s.read[dir], reading{record: fmt.Sprint(s.view.Data.Uploads[dir].Upload, s.view.Data.OwnsEarlier, live), whole: true}
 	if !s.inBucket {
 		now.stamp = s.stamp(dir)
 	}
@@ -158,7 +158,7 @@ func (s *sweep) directories(ctx context.Context) (dirs []string, err error) {
 	if prefix := s.view.Data.Prefix; prefix != "" {
 		dirs = []string{prefix}
 	}
-	if !s.inBucket {
+	if s.view.Data.CleansEarlier(s.inBucket) {
 		dirs = slices.AppendSeq(dirs, maps.Keys(s.view.Data.Earlier))
 	}
 	const levels = 2 // They are the tenant, and the set or job.
@@ -238,7 +238,7 @@ func (s *Store) unreachableNames() (names []string) {
 func (s *sweep) mayCollect(id state.TreeID) bool {
 	prefix, _, _ := strings.Cut(id.Dir, "/")
 	_, earlier := s.view.Data.Earlier[prefix]
-	return s.view.MayCollect(id, s.inBucket) || (earlier && !s.inBucket)
+	return s.view.MayCollect(id, s.inBucket) || (earlier && s.view.Data.CleansEarlier(s.inBucket))
 }
 
 // errCopying says that the folder lacks a piece that another server may have.

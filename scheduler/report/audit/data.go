@@ -21,6 +21,8 @@ func describeData(s *state.State, c state.DataChanged) func(state.Result) []Entr
 		return func(state.Result) []Entry {
 			return describeUndeletion(sets[c.Undelete.SetKey()], s.Data.Sets[c.Undelete.SetKey()])
 		}
+	case c.TakeOver:
+		return fixedEntries(newEntry("took over the earlier prefixes of", "data", "store", ""))
 	case c.Discard != 0:
 		return fixedEntries(ofTenant(s.Jobs.At(c.Discard).Spec.Tenant, newEntry("deleted the copies of", "job", c.Discard.String(), "")))
 	case c.Finish != nil && c.Finish.Node == "" && c.Finish.Tree.Manifest != "":
