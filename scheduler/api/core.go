@@ -73,6 +73,8 @@ type Data interface {
 	SaveSet(ctx context.Context, set state.SetName, read func(use func(io.Reader) error) error) (*sluicev1.DataSet, error)
 	// Source reads one part of a job's copy.
 	Source(ctx context.Context, part workload.NodeTree) filetree.Source
+	// OmitFromCopies rewrites a stopped job's copies without the entries that choose selects in each, and returns some of those.
+	OmitFromCopies(ctx context.Context, job workload.JobID, choose func(state.Copy) filetree.Omission) (filetree.List, error)
 }
 
 // Log is the replicated state.

@@ -148,7 +148,7 @@ func (o *operator) discardCopies(ctx context.Context, j state.Job) (dropped []*s
 		}
 	}
 	for _, c := range safeCopiesOf(v, &j) {
-		dropped = append(dropped, &sluicev1.FileEntry{Node: "the store", Path: c.Kind, Directory: true, Bytes: c.Bytes, ModifiedMs: c.CopiedMs})
+		dropped = append(dropped, &sluicev1.FileEntry{Node: storeName, Path: c.Kind, Directory: true, Bytes: c.Bytes, ModifiedMs: c.CopiedMs})
 	}
 	_, _, err = o.commit(ctx, state.Command{Data: &state.DataChanged{Discard: j.ID}})
 	return dropped, err

@@ -27,8 +27,12 @@ func (o *operator) ListJobFiles(ctx context.Context, req *sluicev1.ListJobFilesR
 	if req.GetCheckpoints() {
 		call.action, call.deed = wire.ListCheckpoints, "listed checkpoints of"
 	}
-	nodes, err := nodesWithFiles(o.core.View(), j, req.GetNode())
+	stored, err := o.listOnlyStored(ctx, j, req)
 	if err != nil {
+		return nil, err
+	}
+	nodes, err := nodesWithFiles(o.core.View(), j, req.GetNode())
+	if err != nil && len(stored) == 0 {
 		return nil, err
 	}
 	list, failures := o.callStorage(ctx, call, nodes)
@@ -36,6 +40,7 @@ func (o *operator) ListJobFiles(ctx context.Context, req *sluicev1.ListJobFilesR
 		renamed, listed := o.findRenamed(ctx, j, req.GetPath())
 		list.Entries = renamed.relist(listed, list.Entries)
 	}
+	list.Entries = append(list.Entries, stored...)
 	if len(list.Entries) > 0 {
 		failures = withoutNotFound(failures)
 	}
@@ -61,7 +66,8 @@ func (o *operator) DeleteJobFiles(ctx context.Context, req *sluicev1.DeleteJobFi
 	}
 	nodes, err := nodesWithFiles(o.core.View(), j, req.GetNode())
 	withCopies := req.GetAll() && req.GetNode() == ""
-	if err != nil && (!withCopies || len(safeCopiesOf(o.core.View(), &j)) == 0) {
+	inStore := (withCopies && len(safeCopiesOf(o.core.View(), &j)) > 0) || (!req.GetAll() && o.core.View().NeedsRewrite(j.ID))
+	if err != nil && !inStore {
 		return nil, err
 	}
 	call := storageCall{job: j, action: wire.DeleteFiles, path: req.GetPath(), deed: "deleted files of"}
@@ -92,6 +98,17 @@ func (o *operator) DeleteJobFiles(ctx context.Context, req *sluicev1.DeleteJobFi
 		if err := o.renewCopy(ctx, j.ID, req.GetCheckpoints(), list); err != nil {
 			return nil, err
 		}
+		stored, err := o.deleteStored(ctx, j, req)
+		if err != nil {
+			return nil, err
+		}
+		if len(list.Entries)+len(copies) == 0 { // A file that a node had gets no second row.
+			copies = stored
+		}
+		if len(nodes)+len(copies) == 0 {
+			return nil, workload.Errorf(workload.NotFound, "job %s has no %.200q in the store, and no files on a node", j.ID, req.GetPath()).
+				Hint("sluice job files list %s", j.ID)
+		}
 	}
 	if len(copies) > 0 {
 		list.Entries = append(list.Entries, copies...)
@@ -106,14 +123,14 @@ func (o *operator) DeleteJobFiles(ctx context.Context, req *sluicev1.DeleteJobFi
 	return nil, failures[0]
 }
 
-// renewCopy keeps the store from bringing deleted files back, or adds a warning that it still has them. It also follows a
-// deletion that has found nothing, so that a second try completes a first one that broke off.
+// renewCopy stands in for deleteStored until an upgrade is finalized. It keeps the store from bringing deleted files back, or adds a
+// warning that it still has them. It also follows a deletion that has found nothing, so that a second try completes a first one.
 func (o *operator) renewCopy(ctx context.Context, job workload.JobID, checkpoints bool, deleted *sluicev1.FileList) error {
 	v, c := o.core.View(), state.FilesDeleted{Job: job, Kind: workload.CopyFolder}
 	if checkpoints {
 		c.Kind = workload.CopyDirectory
 	}
-	if !v.CopyHoldsDeleted(c) {
+	if !v.CopyHoldsDeleted(c) || v.Has(state.FeatureCopyRewrites) {
 		return nil
 	}
 	if node := v.LostSender(c); node != "" {

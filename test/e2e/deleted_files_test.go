@@ -74,3 +74,36 @@ func TestDeletedFilesStayDeleted(t *testing.T) {
 	me.must("", "run", "--name", "alone", "--setup", setup, "true")
 	expect.Equal(t, "a copy from one node", copied("alone:"), []string{"train.sh"})
 }
+
+func TestFilesThatOnlyTheStoreHasCanBeDeleted(t *testing.T) {
+	t.Parallel()
+	h := newHome(t)
+	c := lone(h)
+	c.policy(h.pool())
+	first := c.agent("n1", "1xRTX 3080")
+	c.ready("n1", time.Minute)
+	me := c.cli()
+	me.dir = h.path("project")
+	h.write("project/train.sh", "mkdir out; for name in epoch-1.pt epoch-2.pt best.pt; do echo $name >out/$name; done; echo key >token")
+	me.must("", "run", "--name", "train", "sh", "train.sh")
+	nextStepReads := func() []string {
+		return strings.Fields(me.must("", "run", "--after", "train:./in", "--", "sh", "-c", "cd in; find . -type f ! -name '.*' | sort"))
+	}
+	nextStepReads() // A result goes to the store when a job needs it.
+	first.kill(t)
+	poll(t, 2*time.Minute, "n1 is removed", func() (bool, string) {
+		a := me.run("", "node", "remove", "n1", "--yes")
+		return a.code == 0, a.err
+	})
+	c.agent("n2", "1xRTX 3080")
+	c.ready("n2", time.Minute)
+
+	expect.Equal(t, "the answer", me.must("", "job", "files", "delete", "train", "token"), "deleted token on the store, 4 bytes")
+	listed := strings.Fields(me.must("", "job", "files", "list", "--no-headers", "--columns", "path", "train", "out"))
+	expect.Equal(t, "the list", slices.Sorted(slices.Values(listed)), []string{"out/best.pt", "out/epoch-1.pt", "out/epoch-2.pt"})
+	me.must("", "job", "files", "delete", "train", "out/epoch-*.pt")
+	expect.Equal(t, "the next step's files", nextStepReads(), []string{"./out/best.pt", "./train.sh"})
+	if again := me.run("", "job", "files", "delete", "train", "token"); again.code == 0 {
+		t.Errorf("got %q for a file that is gone, want an error", again.out)
+	}
+}

@@ -43,6 +43,30 @@ func Select(w io.Writer, r io.Reader, origin, from, name string) error {
 	return out.Close()
 }
 
+// Omission selects the entries that each node's tree loses.
+type Omission func(node, name string) bool
+
+// Omit copies an archive without some entries, and passes those to omitted.
+func Omit(w io.Writer, r io.Reader, omits func(name string) bool, omitted func(Entry)) error {
+	out := NewWriter(w, false)
+	err := eachEntry(r, func(h *tar.Header, content io.Reader) error {
+		if name := path.Clean(h.Name); omits(name) {
+			omitted(Entry{Name: name, Attributes: Attributes{Mode: h.FileInfo().Mode(), Size: h.Size, ModTime: h.ModTime.UnixNano()}})
+			return nil
+		}
+		h.Format = tar.FormatPAX
+		if err := out.WriteHeader(h); err != nil {
+			return err
+		}
+		_, err := io.CopyBuffer(out, content, out.buffer)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return out.Close()
+}
+
 // rename gives a path below one folder its name below another. It returns false for other paths, and for Sluice's own files.
 func rename(name, from, to string) (string, bool) {
 	below, inside := strings.CutPrefix(name+"/", from+"/")

@@ -58,6 +58,30 @@ func (fw *FileWriter) Write(w io.Writer, list filetree.List) error {
 	return fw.writeList(list)
 }
 
+// WriteKept writes some entries of Base, in its order and with their stored content. w is as in Write.
+func (fw *FileWriter) WriteKept(w io.Writer, kept filetree.List) error {
+	fw.out = w.(*cutter)
+	kept = slices.Clone(kept)
+	var run span // These bytes of Base come next.
+	for i, e := range kept {
+		if e.Offset != run.to {
+			if err := fw.reuse(run); err != nil {
+				return err
+			}
+			run.from = e.Offset
+		}
+		kept[i].Offset = fw.out.written + e.Offset - run.from
+		run.to = e.Offset + e.Length
+	}
+	if err := fw.reuse(run); err != nil {
+		return err
+	}
+	if err := filetree.NewWriter(w, true).Close(); err != nil {
+		return err
+	}
+	return fw.writeList(kept)
+}
+
 func (fw *FileWriter) pack(archive *filetree.Writer, e *filetree.Entry) error {
 	err := fw.Pack(archive, e)
 	e.Length = fw.out.written - e.Offset

@@ -103,6 +103,9 @@ type DataChanged struct {
 	Verified *TreesVerified `json:"verified,omitempty" since:"16"`
 	// TakeOver sets Data.OwnsEarlier.
 	TakeOver bool `json:"take_over,omitempty" since:"17"`
+	// Rewrite opens an upload in which a server rewrites a stopped job's copies, and Rewritten ends it.
+	Rewrite   workload.JobID   `json:"rewrite,omitempty" since:"17"`
+	Rewritten *CopiesRewritten `json:"rewritten,omitempty" since:"17"`
 }
 
 // StorePlaced says where new uploads go. Its random Prefix counts only if the state has none.
@@ -146,6 +149,10 @@ func (s *State) applyData(c DataChanged, actor workload.UserID) Result {
 		s.Data.recordVerified(*c.Verified)
 	case c.TakeOver:
 		err = s.Data.takeOver()
+	case c.Rewrite != 0:
+		err = s.openRewrite(c.Rewrite)
+	case c.Rewritten != nil:
+		err = s.finishRewrite(*c.Rewritten)
 	}
 	if err != nil {
 		return refuse(err)

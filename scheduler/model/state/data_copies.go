@@ -281,6 +281,9 @@ func (s *State) overtaken(u Upload) bool {
 		return true
 	}
 	wentOn := j.lastStarted().Number > u.Copy.Attempt
+	if u.Rewrites {
+		return wentOn || s.Wall > u.Opened.Add(rewriteLife)
+	}
 	if u.Copy.Running {
 		return wentOn || j.lastStarted().Phase != workload.Running || s.blocksCheckpoint(j, u)
 	}

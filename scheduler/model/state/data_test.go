@@ -18,6 +18,7 @@ func (m *machine) dataChange() *DataChanged {
 		{Renew: &FilesDeleted{m.job(), workload.CopyFolder}},
 		{Delete: &SetDeleted{SetName: set, Version: "a"}}, {Evict: []TreeID{u.TreeID}},
 		{Undelete: undeletion(m.s, set, "")}, {Verified: &TreesVerified{Damaged: []TreeID{u.TreeID}}},
+		{Rewrite: m.job()}, {Rewritten: &CopiesRewritten{TreeID: u.TreeID}}, {TakeOver: true},
 		{Resumed: &StoreResumed{Prefix: "q", Borrowed: true}},
 		{Cache: &CacheReported{m.node(), workload.CacheReport{Cached: []workload.InputKey{"default.set.a"}}}},
 	}

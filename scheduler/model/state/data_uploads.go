@@ -22,6 +22,8 @@ type Upload struct {
 	Owner workload.UserID `json:"owner,omitempty"`
 	Job   workload.JobID  `json:"job,omitempty"`
 	Copy  Copy            `json:"copy,omitzero"`
+	// Rewrites says that a server rewrites the job's copies. Copy then has only the job's last attempt.
+	Rewrites bool `json:"rewrites,omitempty"`
 	// Paused is the longest time for which one of the job's nodes has paused it so far.
 	Paused time.Duration `json:"paused,omitempty"`
 }
@@ -66,7 +68,7 @@ func (s *State) newUpload(tenant workload.TenantName, dir string, bases []worklo
 func (s *State) finishUpload(c UploadFinished) *workload.Error {
 	u, open := s.Data.Uploads[c.Tree.Dir]
 	switch {
-	case !open || u.Upload != c.Tree.Upload:
+	case !open || u.Upload != c.Tree.Upload || u.Rewrites:
 		return ErrUploadClosed
 	case u.Job != 0:
 		return s.finishCopy(u, c)

@@ -72,3 +72,21 @@ func TestADeletionCostsNoResultThatOnlyTheStoreHas(t *testing.T) {
 	expect.Equal(t, "the result", g.read(), "before")
 	expect.Equal(t, "the node in the warning", g.LostSender(FilesDeleted{1, workload.CopyFolder}), "b")
 }
+
+func TestARewriteReplacesAnUploadAndExpires(t *testing.T) {
+	g := newEndedGang(t)
+	g.deleteFile()
+	overtaken := g.openCopy()
+	expect.NoError(t, changeData(g.State, DataChanged{Rewrite: 1}))
+	g.finishCopyOf(overtaken, "with the deleted file")
+	rewrite, open := g.RewriteOf(g.Jobs.Ref(1))
+	expect.Equal(t, "a rewrite is open", open, true)
+	expect.Equal(t, "the stored content", g.Jobs.Ref(1).Copies.trees()[0].Content, "before")
+
+	g.Wall = g.Wall.Add(2 * rewriteLife)
+	expect.NoError(t, changeData(g.State, DataChanged{Expire: true}))
+	late := changeData(g.State, DataChanged{Rewritten: &CopiesRewritten{TreeID: rewrite.TreeID}})
+	expect.Equal(t, "the end of an expired rewrite", workload.KindOf(late), workload.Conflict)
+	g.finishCopyOf(g.openCopy(), "after")
+	expect.Equal(t, "the nodes' next copy", g.read(), "after")
+}

@@ -60,6 +60,8 @@ type Store struct {
 	pending  pending
 	counted  usageCache
 	relaying identity.Turns // It bounds the pieces that pass through memory, as the folder does not take them.
+	// rewriting lets a tenant's rewrites take turns, as a second one for a job would close the upload of the first.
+	rewriting identity.Turns
 	// sweeping guards the sweepers, and health the leader's updates of state.StoreHealth.
 	sweeping, health   sync.Mutex
 	ofFolder, ofBucket sweeper

@@ -64,7 +64,7 @@ func (r *rig) statDisk(dir string) (workload.Disk, error) {
 	d := workload.Disk{Size: rigDisk.Size, Free: r.free}
 	_, err := part.StatDisk(dir)
 	filepath.Walk(string(r.store.folder), func(_ string, info fs.FileInfo, _ error) error {
-		if !info.IsDir() {
+		if info != nil && !info.IsDir() { // A piece in transit may be gone already.
 			d.Free -= info.Size()
 		}
 		return nil

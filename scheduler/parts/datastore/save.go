@@ -82,19 +82,24 @@ func (s *Store) putOwn(ctx context.Context, open *sluicev1.OpenUploadResponse, i
 	if err := s.admit(ctx, open.Dir, p, open.Bucket); err != nil {
 		return err
 	}
-	if open.Bucket {
+	return s.write(ctx, storedDir{open.Dir, open.Bucket}, p, data)
+}
+
+// write stores a piece that this server has made.
+func (s *Store) write(ctx context.Context, in storedDir, p pieces.Piece, data []byte) error {
+	if in.inBucket {
 		bucket, err := s.bucket()
 		if err != nil {
 			return err
 		}
-		return bucket.Write(ctx, id.Path(open.Dir), bytes.NewReader(data))
+		return bucket.Write(ctx, p.Path(in.dir), bytes.NewReader(data))
 	}
-	err := s.putOnMajority(ctx, open.Dir, p, writing(data))
+	err := s.putOnMajority(ctx, in.dir, p, writing(data))
 	if workload.KindOf(err) == workload.Unavailable { // If this disk has just filled up, the second try is relayed.
-		err = s.putOnMajority(ctx, open.Dir, p, writing(data))
+		err = s.putOnMajority(ctx, in.dir, p, writing(data))
 	}
 	v := s.cluster.View()
-	return withDeletable(err, v, v.Data.Uploads[open.Dir].Tenant)
+	return withDeletable(err, v, v.Data.Uploads[in.dir].Tenant)
 }
 
 // spool is a file without a name, so that no crash leaves it behind. It takes only room that is free, from its first write on.
