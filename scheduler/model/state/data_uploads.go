@@ -22,6 +22,8 @@ type Upload struct {
 	Owner workload.UserID `json:"owner,omitempty"`
 	Job   workload.JobID  `json:"job,omitempty"`
 	Copy  Copy            `json:"copy,omitzero"`
+	// Rewrites says that a server rewrites the job's copies. Copy then has only the job's last attempt.
+	Rewrites bool `json:"rewrites,omitempty"`
 	// Paused is the longest time for which one of the job's nodes has paused it so far.
 	Paused time.Duration `json:"paused,omitempty"`
 }
@@ -66,7 +68,7 @@ func (s *State) newUpload(tenant workload.TenantName, dir string, bases []worklo
 func (s *State) finishUpload(c UploadFinished) *workload.Error {
 	u, open := s.Data.Uploads[c.Tree.Dir]
 	switch {
-	case !open || u.Upload != c.Tree.Upload:
+	case !open || u.Upload != c.Tree.Upload || u.Rewrites:
 		return ErrUploadClosed
 	case u.Job != 0:
 		return s.finishCopy(u, c)
@@ -131,13 +133,17 @@ func (j *Job) Trees() []workload.Tree {
 	return trees
 }
 
+// CleansEarlier reports whether sweeps clean the Earlier prefixes in a place. The original of a restored cluster may use the
+// bucket, but not this server's disk.
+func (d *Data) CleansEarlier(bucket bool) bool { return !bucket || d.OwnsEarlier }
+
 // MayCollect reports whether this cluster has opened an upload and closed it again. A piece of such an upload that
 // no live tree lists can never be needed again, so even a server with an old view may delete it.
 func (s *State) MayCollect(id TreeID, bucket bool) bool {
 	prefix, _, _ := strings.Cut(id.Dir, "/")
 	if prefix != s.Data.Prefix {
 		last, own := s.Data.Earlier[prefix]
-		return own && !bucket && id.Upload <= last // The original may use the bucket, but not this server's disk.
+		return own && s.Data.CleansEarlier(bucket) && id.Upload <= last
 	}
 	if bucket && s.Data.Borrowed { // A server may have a bucket's address before the log has.
 		return false
