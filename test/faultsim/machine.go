@@ -232,6 +232,9 @@ func (m *machine) sample() workload.Sample {
 	s.Hashrate, s.Watts, s.Accepted = int64(now.rate*1000), workload.BoardWatts(math.Round(now.watts)), m.shares
 	s.Utilisation = valueIf(m.busy(), workload.One, 0)
 	s.NoPool = !m.terse && (m.starves() || m.warming() && m.bootsWithoutPool)
+	if order := m.order(); order != nil && m.firmware == nil && len(order.Endpoints) > 0 && !m.n.oldAgent {
+		s.Endpoint = workload.HostPort(order.Endpoints[0])
+	}
 	if m.n.supervised {
 		m.addDetails(&s)
 	}

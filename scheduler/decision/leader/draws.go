@@ -221,7 +221,7 @@ func (u *usage) hashingFor(v *state.View, d *state.Device, s workload.Sample, ha
 		}
 	}
 	spare := u.spare
-	if s.Pool == "" && d.Hashing != nil { // Only a restart moves such a miner, and that comes some time after its pool is proven.
+	if s.Pool+s.Endpoint == "" && d.Hashing != nil { // Only a restart moves such a miner, and that comes some time after its pool is proven.
 		spare = cmp.Or(spare, d.Hashing.Spare)
 	}
 	failure, _ := avoidOf(d, market.Choice{Pool: d.Work.Pool})
@@ -232,11 +232,11 @@ func (u *usage) hashingFor(v *state.View, d *state.Device, s workload.Sample, ha
 	return state.Hashing{Hashrate: hashrate, Unpaid: unpaid || foreign || rejected, Spare: spare}
 }
 
-// poolAddress returns the address that a sample names. A miner that names none works where its order sends it, which is
-// another pool while its own is unproven.
+// poolAddress returns the address that a miner names, or else the one that its node has given it. An agent before Preview 8
+// reports neither. Its miner presumably works where its order sends it, which is another pool while its own is unproven.
 func poolAddress(v *state.View, d *state.Device, s workload.Sample) string {
-	if s.Pool != "" {
-		return s.Pool
+	if address := cmp.Or(s.Pool, s.Endpoint); address != "" {
+		return address
 	}
 	if former := v.HoldOf(d, d.Work.Pool).Former; former != nil && len(former.Endpoints) > 0 {
 		return former.Endpoints[0]

@@ -142,6 +142,8 @@ func TestAMinerThatNamesNoPoolStaysWithItsStandInUntilItRestarts(t *testing.T) {
 	d.Hashing = &state.Hashing{Hashrate: 100, Spare: "former"}
 	got, _ := u.observe(v, d, workload.Sample{Hashrate: 100})
 	expect.Equal(t, "the credited pool", got.Hashing.Spare, "former")
+	got, _ = u.observe(v, d, workload.Sample{Hashrate: 100, Endpoint: "127.0.0.1:3333"})
+	expect.Equal(t, "once its node names the order's pool", got.Hashing.Spare, "")
 }
 
 func TestANewLeaderCorrectsAnOutdatedRateAtOnce(t *testing.T) {
@@ -179,6 +181,13 @@ func TestAMachineThatRefusesTheLoginIsMeasuredBetweenItsTries(t *testing.T) {
 		}
 		expect.Equal(t, fmt.Sprint("after ", waited), got, want)
 	}
+}
+
+func TestAMinerThatNamesNoPoolWorksWhereItsNodeHasSentIt(t *testing.T) {
+	v := miningView(t, 1, `{kind: Pool, name: backup, coin: KAS, endpoints: ["stratum+tcp://backup.example:1"], scheme: FPPS, wallet: w-kas}`)
+	var u usage
+	got := u.hashingFor(v, v.Devices.Ref("n/0"), workload.Sample{Endpoint: "backup.example:1"}, 1)
+	expect.Equal(t, "the credited pool", got.Spare, "backup")
 }
 
 func TestWorkIsCreditedToTheSpareThatASampleNamesOrElseToTheLastOne(t *testing.T) {
