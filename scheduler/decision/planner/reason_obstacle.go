@@ -71,7 +71,7 @@ func (w *Waiting) findObstacle(j *state.Job) obstacle {
 	case best.rank == rankNone:
 		return obstacle{why: w.whyNoRoom(j, pos)}
 	}
-	if why, full := r.whyTenantFull(j); full {
+	if why, full := r.whyTenantFull(j); full && refusal.Code != workload.CodeBudget { // The end of a job may free no money.
 		return obstacle{why: why}
 	}
 	return best
@@ -126,10 +126,10 @@ func (w *Waiting) refusedPlaces(j *state.Job, free []candidate) (best obstacle) 
 }
 
 // awaitsHold reports whether a gang waits for running jobs to leave GPUs on which it pays. Free GPUs on which it does
-// not pay then say nothing about its start.
+// not pay then say nothing about its start. A guaranteed job would take those too.
 func (b *Board) awaitsHold(id workload.JobID) bool {
 	h, holds := b.gangHolds.holdOf(id)
-	return holds && h.free < h.width
+	return holds && h.free < h.width && !b.queue.owed[id]
 }
 
 // offeredPlaces returns the highest obstacle among a job's offers that have room.

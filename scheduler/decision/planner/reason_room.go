@@ -62,18 +62,23 @@ type gangShape struct{ group, width, perNode int }
 func (w *Waiting) freeAcrossClasses(request startRequest) (free []candidate) {
 	b, spec := w.Round.Board, request.job.Spec
 	width := narrowest(spec.Gang)
-	if width == 1 || request.bound {
+	if width == 1 {
 		return nil
 	}
-	taken := func(i int) bool { return w.Round.Placed.Uses[i].Kind == decide.UseJob }
+	nodes := b.inventory.positions(request.nodes)
+	taken := func(i int) bool {
+		return w.Round.Placed.Uses[i].Kind == decide.UseJob || request.bound && !contains(nodes, b.inventory.units[i].node)
+	}
 	for gi, g := range b.inventory.groups {
 		if len(g.classes) == 1 || !b.inventory.trainsOn(&spec, g) {
 			continue
 		}
 		shape := gangShape{gi, width, spec.Gang.PerNode}
 		devices, known := w.acrossClasses[shape]
-		if !known {
+		if !known || request.bound {
 			devices = b.inventory.fitFor(spec.Gang, width).compact(slices.DeleteFunc(slices.Clone(g.devices), taken))
+		}
+		if !request.bound {
 			w.acrossClasses[shape] = devices
 		}
 		if devices != nil {

@@ -490,3 +490,37 @@ func TestAReplicaRelocatesForAJobThatNeedsItsMemory(t *testing.T) {
 		}
 	}
 }
+
+// Each rack's cap has room for one GPU in a job.
+func TestVictimsForMemoryLieWhereTheCapsCanSupplyTheGang(t *testing.T) {
+	w := newWorld(t, northHaving("power: {halls: [{name: h, racks: [{name: r1, cap: 500W}, {name: r2, cap: 500W}]}]}"))
+	w.machine("n1", "north/h/r1", 2)
+	w.machine("n2", "north/h/r2", 2)
+	cheap := w.startNow(1, "1", memory(70), savesOften)
+	gang := w.submit("gang", 2, "9", memoryPerGPU(35))
+	w.run()
+	w.run()
+	w.wantPhase(workload.Active, gang)
+	w.wantPhase(workload.Queued, cheap)
+}
+
+func TestAGuaranteedJobNamesTheMemoryAlthoughItsBidIsLow(t *testing.T) {
+	w := newWorld(t, tenant("lab", 3, 0))
+	w.machine("n1", "north", 2)
+	w.startNow(1, "1", of("lab"), memory(70), limit(time.Hour))
+	id := w.submit("covered", 1, "0.001", of("lab"), memory(70), stretching(1, 2))
+	w.run()
+	w.wantJob(id, workload.Queued, workload.CodeNodeResources)
+}
+
+// The job runs only on new agents, whose free GPUs lie in two classes.
+func TestABoundGangNamesTheMemoryThatItLacksAcrossClasses(t *testing.T) {
+	w := newWorld(t, northHaving("power: {halls: [{name: h, racks: [{name: r1, cap: 9kW}, {name: r2, cap: 9kW}]}]}"))
+	w.machine("n1", "north/h/r1", 2)
+	w.machine("n2", "north/h/r2", 2)
+	w.startNow(2, "9", memory(70), limit(time.Hour), func(s *workload.Spec) { s.Gang.PerNode = 1 })
+	w.oldNode(state.Version10, 1)
+	id := w.submit("gang", 2, "1", memory(70), func(s *workload.Spec) { s.Run.Setup = "true" })
+	w.run()
+	w.wantJob(id, workload.Queued, workload.CodeNodeResources)
+}

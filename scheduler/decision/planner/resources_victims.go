@@ -34,7 +34,7 @@ type victimChoice struct {
 // needsVictims reports whether a job with a request has no room, and the solver would not make any.
 func (xb *exchangeBuilder) needsVictims(m member, request startRequest) bool {
 	rs, j := xb.filter.resources, request.job
-	if j.Reason.Code == workload.CodeCap { // Its room lacks power, and other nodes may have both.
+	if code := j.Reason.Code; code == workload.CodeCap || code == workload.CodeNodeResources { // No place has had both power and room.
 		return true
 	}
 	search := rs.searchFor(j, narrowest(j.Spec.Gang)).on(request.usable)
@@ -107,6 +107,7 @@ type openNode struct {
 	node    int
 	vacant  []int
 	running []victim
+	powered int // The caps could supply the job on so many of its devices.
 }
 
 // openNodes lists the nodes of a group that the job may use. A job on one node needs a victim there.
@@ -136,7 +137,13 @@ func (s *victimSearch) hasVictim(device int) bool {
 }
 
 func (s *victimSearch) openNode(node int, devices []int) openNode {
-	n := openNode{node: node}
+	n := openNode{node: node, powered: len(devices)}
+	if ci := s.inventory.units[devices[0]].class; s.headroom.capped(ci) {
+		watts := s.filter.candidate(s.request, ci).money.Watts
+		for n.powered > 0 && !s.headroom.canPower(ci, int64(n.powered), watts) {
+			n.powered--
+		}
+	}
 	for _, i := range devices {
 		holder := s.holders.byDevice[i]
 		switch {
@@ -280,5 +287,5 @@ func (s *victimSearch) maxGPUs(n *openNode, stopped []victim) int {
 			}
 		}
 	}
-	return min(gpus, s.member.entry.request.MaxGPUs(free))
+	return min(gpus, n.powered, s.member.entry.request.MaxGPUs(free))
 }

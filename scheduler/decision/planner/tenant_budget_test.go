@@ -74,3 +74,12 @@ func TestNoMonthCostsMoreThanItsBudget(t *testing.T) {
 		}
 	})
 }
+
+func TestAJobBeyondItsBudgetSaysSoAlthoughItsTenantIsFull(t *testing.T) {
+	w := worldOfG1(t, 2, "{kind: Tenant, name: lab, budget: 100 USD/month, guarantee: 0 GPU, borrow: 1 GPU}")
+	w.startNow(1, "1", ofLab(time.Hour))
+	dear, modest := w.submit("dear", 1, "1", ofLab(0)), w.submit("modest", 1, "1", ofLab(time.Hour))
+	w.run()
+	w.wantJob(dear, workload.Queued, workload.CodeBudget)
+	w.wantJob(modest, workload.Queued, workload.CodeQuota)
+}
