@@ -134,11 +134,12 @@ func DemandOf(v *state.View, svc state.Service, reports ServiceReports) ServiceD
 
 func (s *Services) scale(v *state.View, svc state.Service, replicas []scaling.Replica, reports ServiceReports, now Now) (state.ServiceScaled, bool) {
 	id := svc.Spec.ID()
+	at := workload.Instant(now.Steady.Milliseconds())
 	if s.scalers[id] == nil {
-		s.scalers[id] = new(scaling.Scaler)
+		s.scalers[id] = scaling.NewScaler(svc.Wanted, lingering(v, replicas), at)
 	}
 	demand := DemandOf(v, svc, reports)
-	wanted, why := s.scalers[id].Observe(svc.Spec, svc.Wanted, demand.Demand, workload.Instant(now.Steady.Milliseconds()))
+	wanted, why := s.scalers[id].Observe(svc.Spec, svc.Wanted, demand.Demand, at)
 	if result, cause := s.stages.checkCanary(v, svc, replicas, reports, now); result != "" && wanted == svc.Wanted {
 		return state.ServiceScaled{Service: id, Over: svc.Index, Wanted: wanted, Result: result, Reason: cause, Bindings: svc.Bindings}, true
 	}

@@ -144,3 +144,24 @@ func TestALentNodeIsNeededWhileItsGuestMayUseIt(t *testing.T) {
 		expect.Equal(t, name, fmt.Sprint(needs.GPUs, err), c.want)
 	}
 }
+
+func TestASpareReplicaStaysSpareUntilALoadNeedsIt(t *testing.T) {
+	v, svc := fiveReplicas(t)
+	svc.Replicas, svc.Wanted, svc.Revision = svc.Replicas[:2], 2, 1
+	svc.Spec = workload.ServiceSpec{Serve: &workload.Serve{}, Replicas: workload.Scaling{Min: 1, Max: 2, Each: 10, Linger: time.Hour}}
+	v.Services = map[workload.ServiceID]state.Service{svc.Spec.ID(): svc}
+	v.Jobs.Ref(1).Spec.Replica.Revision, v.Jobs.Ref(2).Spec.Replica.Revision = 1, 1
+	v.Jobs.Ref(2).Standing.Spare = true
+	var newLeader Services
+	standingsAt := func(loads replicaLoads) (changed []state.ReplicaStanding) {
+		for _, c := range newLeader.Due(v, loads, Now{}) {
+			if c.Readiness != nil {
+				changed = c.Readiness.Standings
+			}
+		}
+		return changed
+	}
+	expect.Equal(t, "changes at a low load", standingsAt(replicaLoads{1: 4, 2: 0}), nil)
+	expect.Equal(t, "changes at an unknown load", standingsAt(replicaLoads{1: -1, 2: 0}), nil)
+	expect.Equal(t, "changes at a high load that is known in part", standingsAt(replicaLoads{1: 11, 2: -1}), []state.ReplicaStanding{{Job: 2}})
+}

@@ -33,6 +33,16 @@ func changedStandings(v *state.View, needed int, replicas []scaling.Replica, rep
 	return changed
 }
 
+// lingering counts the replicas that the log has as spare because the load was low.
+func lingering(v *state.View, replicas []scaling.Replica) (n int) {
+	for _, r := range replicas {
+		if v.Jobs.Ref(r.ID).Standing.Spare && r.Stage != scaling.Hung && !r.Leaving {
+			n++
+		}
+	}
+	return n
+}
+
 // busySince returns from when on all of a loan's GPUs would have had to work for the work that a stop loses. The
 // log's value stays while it is within a minute or a tenth. An agent that reports no start leaves the first sighting.
 func busySince(j state.Job, reports ServiceReports, now Now) workload.Instant {

@@ -38,6 +38,13 @@ type Scaler struct {
 	riseAt workload.Instant
 }
 
+// NewScaler returns the scaler of a service that has spare replicas already. They stay spare until a load needs them.
+func NewScaler(wanted, spare int, now workload.Instant) *Scaler {
+	s := &Scaler{inUse: wanted - spare}
+	s.resize(wanted, now)
+	return s
+}
+
 // Observe takes the demand at an instant. It returns the new number of wanted replicas, and the
 // reason for a change. The spec must have its defaults.
 func (s *Scaler) Observe(spec workload.ServiceSpec, wanted int, d Demand, now workload.Instant) (int, workload.Reason) {
@@ -49,7 +56,7 @@ func (s *Scaler) Observe(spec workload.ServiceSpec, wanted int, d Demand, now wo
 	if d.Partial {
 		keep = wanted
 	}
-	if d.Partial || len(s.needed) < wanted {
+	if len(s.needed) < wanted {
 		s.inUse = wanted
 	}
 	asked := max(s.stillNeeded(wanted, keep, r.Linger, now), s.risen(wanted, need, burst, now))
