@@ -82,10 +82,7 @@ func (s *State) applyChanged(c JobChanged) Result {
 		s.touchAll(a)
 	}
 	if j.Phase == workload.Queued || j.Phase == workload.Waiting {
-		s.settleDependency(c.Job)
-		if now := s.Jobs.At(c.Job); now.Phase != workload.Waiting || now.Reason.Code == workload.CodeGroup {
-			s.dropWaiting(c.Job)
-		}
+		s.settleChangedDependency(c.Job, old.After)
 	}
 	if g := spec.Group; g != nil && g.Parallel != old.Group.Parallel {
 		s.setGroupLimit(j.Group, g.Parallel)
@@ -93,6 +90,21 @@ func (s *State) applyChanged(c JobChanged) Result {
 	s.settleDependents()
 	s.countDocuments(spec.Tenant, added, c.MaxDocuments)
 	return Result{Job: c.Job}
+}
+
+// settleChangedDependency evaluates the dependencies of a job after an update. A queued job has met its old ones, and
+// stays in the queue even if the job that it waited for has been requeued since.
+func (s *State) settleChangedDependency(id workload.JobID, old []workload.After) {
+	j := s.Jobs.Ref(id)
+	result := s.checkDependencies(j, groupMemo{})
+	wasMet := j.Phase == workload.Queued && slices.Equal(j.Spec.After, old) && s.Has(FeatureMetDependencies)
+	if wasMet && result.dependencyStatus != met {
+		return
+	}
+	s.followDependencies(id, result)
+	if now := s.Jobs.At(id); now.Phase != workload.Waiting || now.Reason.Code == workload.CodeGroup {
+		s.dropWaiting(id)
+	}
 }
 
 // changedFixedField returns the path of the first changed field that a running job may not change, or "".

@@ -94,3 +94,15 @@ func TestAJobThatLosesItsDependencyWaitsOnlyForItsGroup(t *testing.T) {
 	expect.Equal(t, "phases", c.phases(first, second), "qg")
 	expect.Equal(t, "jobs that wait on others", c.s.Waiting, nil)
 }
+
+func TestAnUpdateDoesNotReopenADependencyThatWasMet(t *testing.T) {
+	c := founded(t)
+	first, other := c.submit("j", 1), c.submit("j", 1)
+	second := c.submit("j", 1, waitsFor(first, workload.OnEnd))
+	c.cancel(first)
+	c.steer(JobSteered{Job: first, Requeue: true, Ended: true})
+	c.do(c.changeOf(second, func(s *workload.Spec) { s.Value.Bid++ }))
+	expect.Equal(t, "phase after a new bid", c.phases(second), "q")
+	c.do(c.changeOf(second, waitsFor(other, workload.OnEnd)))
+	expect.Equal(t, "phase after a new dependency", c.phases(second), "w")
+}

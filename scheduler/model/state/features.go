@@ -177,6 +177,8 @@ const (
 
 	FeatureRejectRates Feature = Version17 // The ledger leaves out the work that pools reject.
 
+	FeatureMetDependencies Feature = Version17 // An update of a queued job does not reopen a dependency that was met.
+
 	FeatureCopyRewrites Feature = Version17 // A server rewrites a job's copies without the files that a user has deleted.
 
 	FeatureStoreTakeOver Feature = Version17 // An admin can state that no other cluster uses the store's earlier prefixes.
