@@ -50,7 +50,25 @@ func undecided(draw power.Draw) int64 { return draw.Fixed + draw.Stoppable }
 
 // drawOf returns a device's draw under the board's policy.
 func (b *base) drawOf(d *state.Device, basis power.Basis) power.Draw {
-	return power.Of(d, b.View.Rate(b.Policy.Set, d), basis, b.Now)
+	rating := b.View.Rate(b.Policy.Set, d)
+	draw := power.Of(d, rating, basis, b.Now)
+	if basis == power.Ordered && draw.Stoppable > 0 {
+		draw.Stoppable += measuredAboveOrder(d, rating)
+	}
+	return draw
+}
+
+// measuredAboveOrder returns by how many watts a miner's reading exceeds its order. No round renews the order of a
+// device outside the decision, such as a frozen one.
+func measuredAboveOrder(d *state.Device, rating state.Rating) int64 {
+	if d.Assigned.Kind != workload.Mining {
+		return 0
+	}
+	option, offered := rating.Option()
+	if !offered {
+		return 0
+	}
+	return max(rating.AtMeter(option.Watts)-d.Work.Watts, 0)
 }
 
 // undecidedDraw returns what a device draws if it joins the inventory and gets no work. Caps leave room for the

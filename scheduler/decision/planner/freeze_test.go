@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -103,4 +104,22 @@ func TestAFrozenPartGivesWayLast(t *testing.T) {
 			t.Errorf("under %s %d of the frozen mine and %d of the others, want %d and %d", tt.cap, n1, n2, tt.n1, tt.n2)
 		}
 	}
+}
+
+func TestAFrozenMinerCountsWithWhatWasMeasuredSinceItsOrder(t *testing.T) {
+	w := newWorld(t, realMiners)
+	w.caps = false
+	w.drop(config.KindPool, "kas")
+	w.realNode("n", "g9", "", 2)
+	w.run()
+	w.measure("n/0", 60e9, 200)
+	w.run()
+	w.pass(time.Hour)
+	w.run()
+	w.set(halt, "kind: Override\nname: call\nscope: {site: north}\npower: {to: 420W}\nreason: the grid calls\n")
+	w.owed()
+	w.wantUses(map[string]int{"RVN#rex": 2})
+	w.measure("n/0", 60e9, 220)
+	w.owed()
+	w.wantUses(map[string]int{"RVN#rex": 1, "parked": 1})
 }
