@@ -93,6 +93,8 @@ type ReplicaStatus struct {
 	WorkStarted Instant `json:"work_started,omitempty"`
 	// Working says that a serving replica is not ready, but may still finish its requests.
 	Working bool `json:"working,omitempty"`
+	// Served says that a serving replica has been ready at some time. The leader may have missed that.
+	Served bool `json:"served,omitempty"`
 	// Unproven says that a serving replica has yet to show progress on its newest requests.
 	Unproven bool `json:"unproven,omitempty"`
 	// Unused says that a serving replica holds no request, and has progress metrics that have never changed.

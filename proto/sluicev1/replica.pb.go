@@ -34,6 +34,7 @@ type ReplicaReport struct {
 	Unproven      bool                   `protobuf:"varint,18,opt,name=unproven,proto3" json:"unproven,omitempty"`                                   // it has yet to show progress on its newest requests
 	Unused        bool                   `protobuf:"varint,19,opt,name=unused,proto3" json:"unused,omitempty"`                                       // it holds no request, and has progress metrics that have never changed
 	Arrivals      uint32                 `protobuf:"varint,20,opt,name=arrivals,proto3" json:"arrivals,omitempty"`                                   // the checks at which it had taken a new request
+	Served        bool                   `protobuf:"varint,21,opt,name=served,proto3" json:"served,omitempty"`                                       // it has been ready at some time
 	WorkStartedMs int64                  `protobuf:"varint,150,opt,name=work_started_ms,json=workStartedMs,proto3" json:"work_started_ms,omitempty"` // when the guest's running work began, as a mean over its GPUs; 0 = not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -139,6 +140,13 @@ func (x *ReplicaReport) GetArrivals() uint32 {
 	return 0
 }
 
+func (x *ReplicaReport) GetServed() bool {
+	if x != nil {
+		return x.Served
+	}
+	return false
+}
+
 func (x *ReplicaReport) GetWorkStartedMs() int64 {
 	if x != nil {
 		return x.WorkStartedMs
@@ -150,7 +158,7 @@ var File_sluice_v1_replica_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_replica_proto_rawDesc = "" +
 	"\n" +
-	"\x17sluice/v1/replica.proto\x12\tsluice.v1\"\xa0\x02\n" +
+	"\x17sluice/v1/replica.proto\x12\tsluice.v1\"\xb8\x02\n" +
 	"\rReplicaReport\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x05R\aattempt\x12\x12\n" +
@@ -161,7 +169,8 @@ const file_sluice_v1_replica_proto_rawDesc = "" +
 	"\aworking\x18\x11 \x01(\bR\aworking\x12\x1a\n" +
 	"\bunproven\x18\x12 \x01(\bR\bunproven\x12\x16\n" +
 	"\x06unused\x18\x13 \x01(\bR\x06unused\x12\x1a\n" +
-	"\barrivals\x18\x14 \x01(\rR\barrivals\x12'\n" +
+	"\barrivals\x18\x14 \x01(\rR\barrivals\x12\x16\n" +
+	"\x06served\x18\x15 \x01(\bR\x06served\x12'\n" +
 	"\x0fwork_started_ms\x18\x96\x01 \x01(\x03R\rworkStartedMsB:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
 
 var (

@@ -60,11 +60,10 @@ func (w *world) missingReplicas(svc state.Service) (waiting, dead int) {
 	return waiting, dead
 }
 
-// seemsToLoad reports whether a replica hung before an agent saw it ready, or before the leader could hear that. Nobody can
-// tell that from a large model, until the start's timeout.
+// seemsToLoad reports whether a replica hung before an agent saw it ready. Nobody can tell that from a large model,
+// until the start's timeout.
 func (p *proc) seemsToLoad() bool {
-	unheard := !p.engine.monitor.Served() || p.hung-p.began < readyLag
-	return p.hung != 0 && unheard && p.n.w.now-p.began < workload.DefaultStartTimeout
+	return p.hung != 0 && !p.engine.monitor.Served() && p.n.w.now-p.began < workload.DefaultStartTimeout
 }
 
 // checkUpdate judges a command that stops replicas. A service may fall below its minimum only to free GPUs that

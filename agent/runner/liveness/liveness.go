@@ -125,6 +125,7 @@ func (m *Monitor) Observe(c Check, now time.Duration) workload.ReplicaStatus {
 
 	stalls := m.holds && m.judged && m.stalledFor >= m.timeout()/2
 	status := workload.ReplicaStatus{Ready: m.served && m.failures < unreadyAfter && !stalls, Load: -1, Note: c.Note, Arrivals: m.arrivals}
+	status.Served = m.served
 	status.Working = m.served && !status.Ready && c.Ready != Absent && now < m.idleAt && m.stalledFor < m.timeout()
 	status.Unproven = c.Metrics == Silent || m.judged && (m.unanswered || m.holds && !progressed)
 	if c.Metrics == OK {

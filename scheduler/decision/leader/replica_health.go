@@ -19,12 +19,12 @@ const noProgress = "which shows no progress"
 // Replicas that fail together often share a passing cause, so the next one waits until no other stops or loads.
 func (c stageClock) limitHung(v *state.View, svc state.Service, replicas []scaling.Replica, reports ServiceReports, now Now) {
 	replacing := stopping(v, svc) || slices.ContainsFunc(replicas, func(r scaling.Replica) bool {
-		return r.Stage == scaling.Starting && !r.Canary && !hasServed(v.Jobs.At(r.ID))
+		return r.Stage == scaling.Starting && !r.Canary && !hasServed(v.Jobs.At(r.ID), reports)
 	})
 	for i, r := range replicas {
 		j, entry := v.Jobs.At(r.ID), c[r.ID]
 		switch {
-		case r.Stage != scaling.Hung || !hasServed(j):
+		case r.Stage != scaling.Hung || !hasServed(j, reports):
 		case mayWork(j, reports):
 			replicas[i].Stage = scaling.Unready
 		case r.Canary || r.Frozen || r.Leaving: // None of these makes room for a successor.
@@ -39,9 +39,12 @@ func (c stageClock) limitHung(v *state.View, svc state.Service, replicas []scali
 	}
 }
 
-func hasServed(j state.Job) bool {
+// hasServed reports whether a replica's attempt has been ready before now. The log lacks that if the node had no
+// leader then.
+func hasServed(j state.Job, reports ServiceReports) bool {
 	a, _ := j.Current()
-	return a.Readiness.Startup > 0
+	status, _ := replicaStatus(j, reports)
+	return a.Readiness.Startup > 0 || status.Served && !status.Ready
 }
 
 // mayWork reports whether a replica that the log calls unready still works, or has just recovered.

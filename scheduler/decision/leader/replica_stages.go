@@ -56,7 +56,7 @@ func (c stageClock) describe(v *state.View, svc state.Service, reports ServiceRe
 	for _, j := range v.Replicas(svc) {
 		if !j.Phase.Final() {
 			r := describeReplica(v, svc, j, reports, now)
-			r.Stage = c.stageOf(v, svc, j, now)
+			r.Stage = c.stageOf(v, svc, j, reports, now)
 			replicas = append(replicas, r)
 		}
 	}
@@ -106,7 +106,7 @@ func describeReplica(v *state.View, svc state.Service, j state.Job, reports Serv
 }
 
 // stageOf returns a replica's stage, short of Blocked. A loan is never lost: its guest may work on unheard.
-func (c stageClock) stageOf(v *state.View, svc state.Service, j state.Job, now Now) scaling.Stage {
+func (c stageClock) stageOf(v *state.View, svc state.Service, j state.Job, reports ServiceReports, now Now) scaling.Stage {
 	a, _ := j.Current()
 	stage, serves := scaling.Waiting, j.Spec.Serving() != nil
 	switch holds := j.Phase == workload.Active && a.Phase != workload.Stopping; {
@@ -120,7 +120,7 @@ func (c stageClock) stageOf(v *state.View, svc state.Service, j state.Job, now N
 		stage = scaling.Failing
 	}
 	lasts, timeout := c.observe(j.ID, stage, a.Number, now), hungAfter
-	if a.Readiness.Startup == 0 {
+	if !hasServed(j, reports) {
 		timeout = cmp.Or(svc.Spec.Replicas.StartTimeout, workload.DefaultStartTimeout)
 	}
 	if stage == scaling.Starting && serves && a.Phase == workload.Running && a.Suspended == 0 && lasts >= timeout {

@@ -103,9 +103,25 @@ func TestWhenAReplicaThatHasServedIsLost(t *testing.T) {
 		v, j, a = runningJob(t, workload.Spec{Replica: &workload.Replica{Serve: &workload.Serve{}}})
 		a.Readiness.Startup = 1
 		clock := stageClock{}
-		clock.stageOf(v, state.Service{}, *j, at(0))
+		clock.stageOf(v, state.Service{}, *j, replicaLoads{}, at(0))
 		c.change()
-		expect.Equal(t, name, clock.stageOf(v, state.Service{}, *j, at(hungAfter)), c.want)
+		expect.Equal(t, name, clock.stageOf(v, state.Service{}, *j, replicaLoads{}, at(hungAfter)), c.want)
+	}
+}
+
+func TestAReplicaThatServedWithoutALeaderIsNotTakenForOneThatLoads(t *testing.T) {
+	for name, c := range map[string]struct {
+		status workload.ReplicaStatus
+		want   scaling.Stage
+	}{
+		"it loads":                 {workload.ReplicaStatus{}, scaling.Starting},
+		"it has just become ready": {workload.ReplicaStatus{Served: true, Ready: true}, scaling.Starting},
+		"it has served and hangs":  {workload.ReplicaStatus{Served: true}, scaling.Hung},
+	} {
+		v, j, _ := runningJob(t, workload.Spec{Replica: &workload.Replica{Serve: &workload.Serve{}}})
+		clock, reports := stageClock{}, replicaStatuses{byJob: map[workload.JobID]workload.ReplicaStatus{j.ID: c.status}}
+		clock.stageOf(v, state.Service{}, *j, reports, at(0))
+		expect.Equal(t, name, clock.stageOf(v, state.Service{}, *j, reports, at(hungAfter)), c.want)
 	}
 }
 
