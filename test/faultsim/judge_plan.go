@@ -239,7 +239,7 @@ func (m *machine) mayStart(j *state.Job) bool {
 	if last.FailedOn() == m.n.id && m.n.w.wall() < j.NotBefore.Add(state.StrikeTTL) { // It avoids that node for a while.
 		return false
 	}
-	return m.kind == workload.GPU && m.takesJobs() && m.n.canRun(j.Spec)
+	return m.kind == workload.GPU && m.takesJobs() && m.n.canRun(j.Spec) && !m.n.closedForFailures()
 }
 
 // addGangs completes a gang in every way that takes the first free GPUs of its nodes.

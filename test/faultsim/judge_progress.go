@@ -222,6 +222,11 @@ func (m *machine) takesJobs() bool { return m.name != g3.name || !m.n.w.features
 
 func (n *node) drained() bool { return n.w.state.Nodes.At(n.id).Drain != nil }
 
+// closedForFailures reports whether an incident says that the node gets no jobs. Its own judge checks that incident.
+func (n *node) closedForFailures() bool {
+	return n.w.state.Verdict(n.w.state.Nodes.At(n.id), n.w.wall()).Closed
+}
+
 // checkJobs judges waiting jobs, gangs and the tenants' shares.
 func (w *world) checkJobs() {
 	_, frozen := w.ordered[freeze]
@@ -283,7 +288,7 @@ func (w *world) roomFor(spec workload.Spec) (nodes []*node) {
 			}
 		}
 		fits := free >= spec.Gang.GPUs && n.hasRoomFor(&spec, spec.Gang.GPUs)
-		if fits && !n.drained() && n.canRun(spec) && (spec.Lending() == nil || n.guest != nil && n.guest.suits(n)) {
+		if fits && !n.drained() && !n.closedForFailures() && n.canRun(spec) && (spec.Lending() == nil || n.guest != nil && n.guest.suits(n)) {
 			nodes = append(nodes, n)
 		}
 	}

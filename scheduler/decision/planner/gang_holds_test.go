@@ -160,3 +160,14 @@ func TestAGangOfSmallSharesLeavesTheRestOfItsNodes(t *testing.T) {
 		w.wantPhase(workload.Active, gang)
 	}
 }
+
+func TestAJobThatWouldPayOnlyOnHeldGPUsNamesTheHold(t *testing.T) {
+	w := newWorld(t, "{kind: Tariff, name: dear, currency: USD, bands: [{price: 1 USD/kWh}]}", "{kind: Site, name: south, zone: UTC, tariff: dear, power: {cooling: {pue: 1}}}")
+	w.nodeBusyFor("n1", "g1", 2, 1)
+	w.node("s1", "south", "g1", 1)
+	w.submit("gang", 2, "1")
+	pays, loses := w.submit("pays", 1, "0.1"), w.submit("loses", 1, "0.001")
+	w.run()
+	expect.Equal(t, "the job that would pay there", w.s.Jobs.At(pays).Reason.Code, workload.CodeReserved)
+	expect.Equal(t, "the job that pays nowhere", w.s.Jobs.At(loses).Reason.Code, workload.CodePrice)
+}

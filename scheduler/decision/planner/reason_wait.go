@@ -64,6 +64,11 @@ func (w *Waiting) obstacleOf(id workload.JobID) (obstacle, bool) {
 		w.hasOwnWork = b.hasOwnWork()
 	}
 	o := w.findObstacle(b.View.Jobs.Ref(id))
+	if o.why.Code == workload.CodePrice && b.offering.paysOnHeld[id] { // A higher bid is not what it lacks.
+		if why, held := b.gangHolds.whyReserved(id); held {
+			o = obstacle{why: why}
+		}
+	}
 	if o.why.Code == workload.CodeNoFit {
 		o.why.Figures = slices.Concat(o.why.Figures, w.closedNodesFor(b.View.Jobs.Ref(id)))
 	}
