@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -55,4 +57,14 @@ func TestOneGPUOfANewModelIsMeasuredAtTheCostOfAnotherMiner(t *testing.T) {
 			t.Errorf("%s: got the reasons %v, want one GPU on trial", rule, got)
 		}
 	}
+}
+
+func TestAMissingPilotHoldsBackNoExchange(t *testing.T) {
+	b := &Board{}
+	b.rows = []rowName{{kind: config.KindDeviceProfile}, {kind: config.KindTarget}}
+	b.Problem.Rows = make([]decide.Row, 2)
+	r := &Round{Board: b, Result: decide.Result{Targets: []decide.TargetReport{{Row: 0, Short: 1}, {Row: 1}}}}
+	expect.Equal(t, "the row that an exchange must not harm", r.firstMissedRow(), decide.None)
+	r.Result.Targets[1].Short = 1
+	expect.Equal(t, "with a missed target", r.firstMissedRow(), 1)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -78,13 +79,14 @@ func (r *Round) harms(row int, none *Round) bool {
 	return r.choose(none, forGuarantees, seeksMore) == none
 }
 
-// firstMissedRow returns the strongest row whose amount or share the plan misses, or decide.None.
+// firstMissedRow returns the strongest row whose amount or share the plan misses, or decide.None. A pilot's row holds
+// back no job, so it does not count.
 func (r *Round) firstMissedRow() int {
 	b, first := r.Board, decide.None
 	for _, t := range r.Result.Targets {
 		n := b.rows[t.Row]
 		missed := t.Short > 0 || (n.seeks > 0 && n.slack(b.reached(n.goal, r.Result.Plan)) < 0)
-		if missed && (first == decide.None || b.Problem.Rows[t.Row].Tier < b.Problem.Rows[first].Tier) {
+		if missed && n.kind != config.KindDeviceProfile && (first == decide.None || b.Problem.Rows[t.Row].Tier < b.Problem.Rows[first].Tier) {
 			first = t.Row
 		}
 	}
