@@ -99,7 +99,7 @@ func (r *Round) Stops(id workload.JobID) bool {
 	b := r.Board
 	pos, on := b.offering.jobAt[id]
 	_, ends := b.excluded.ends[id]
-	return ends || on && b.Problem.Jobs[pos].Current != decide.None && len(r.Jobs[pos]) == 0
+	return ends || b.exchanges.yields(id) || on && b.Problem.Jobs[pos].Current != decide.None && len(r.Jobs[pos]) == 0
 }
 
 // StoppedJobs lists the running jobs that the plan ends, ascending.

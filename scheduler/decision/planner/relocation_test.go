@@ -102,3 +102,21 @@ func TestAReplicaRelocatesBeforeAReservedWindow(t *testing.T) {
 	}
 	w.wantPhase(workload.Active, job)
 }
+
+// The job needs the memory of n1, so an exchange chooses its victim.
+func TestTheVictimOfAnExchangeServesUntilAnotherReplicaHasLoaded(t *testing.T) {
+	w := newWorld(t, tenant("lab", 1, 0))
+	w.machine("n1", "north", 1)
+	replicas := w.serve(3, 3_000_000)
+	w.run()
+	ready := state.ReplicaReadiness{AttemptID: workload.AttemptID{Job: replicas[0], Attempt: 1}, Ready: true}
+	w.do(state.Command{Readiness: &state.ReadinessChanged{Replicas: []state.ReplicaReadiness{ready}}})
+	w.pass(time.Hour)
+	w.sizedNode("n2", "north", "g1", 1, workload.Machine{Memory: 50 << 30, Processors: 16})
+	w.run()
+	w.sizedNode("n3", "north", "g1", 1, workload.Machine{Memory: 50 << 30, Processors: 16})
+	job := w.submit("large", 1, "1", of("lab"), memory(70))
+	w.run()
+	w.wantPhase(workload.Queued, job)
+	expect.Equal(t, "the node whose replica it awaits", w.destinationOf(replicas[0]), "n2")
+}
