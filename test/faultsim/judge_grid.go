@@ -66,18 +66,25 @@ func (w *world) sampleStoppedJobs(p *state.Plan) {
 	}
 }
 
-// checkRampWait judges how long a machine waits for its turn. Jobs go first, so a miner's clock stands still while they
-// use the ramp, which includes the rest of a job's minute if the miners must leave that to it.
+// checkRampWait judges how long a machine waits for its turn.
 func (w *world) checkRampWait(m *machine) {
 	trains := m.record().Assigned.Kind == workload.Training
 	key := doubtKey{ruleWorks, string(m.device.ID) + valueIf(trains, "'s job", "'s miner")}
-	line := w.state.Lines[m.n.site.name]
+	if !trains {
+		w.pauseWhileJobsUseRamp(key, m.n.site)
+	}
+	w.doubt(key.rule, key.subject, rampTimeout, "waits for its turn on the ramp")
+}
+
+// pauseWhileJobsUseRamp stops the clock of a miner's wait, because jobs go first. Their use includes the rest of a job's minute
+// if the miners must leave that to it.
+func (w *world) pauseWhileJobsUseRamp(key doubtKey, s *site) {
+	line := w.state.Lines[s.name]
 	usedUntil := max(line.Paid, min(line.Rest, line.Paid.Add(time.Minute)))
-	if wait, open := w.doubts[key]; open && !trains && (len(line.Waiting) > 0 || w.wall() < usedUntil) {
+	if wait, open := w.doubts[key]; open && (len(line.Waiting) > 0 || w.wall() < usedUntil) {
 		wait.from += judgeEvery
 		w.doubts[key] = wait
 	}
-	w.doubt(key.rule, key.subject, rampTimeout, "waits for its turn on the ramp")
 }
 
 // gridNotice lies between the shortest and the longest grace of drawn jobs.

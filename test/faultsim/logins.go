@@ -66,6 +66,8 @@ func (w *world) checkWallet(m *machine, order *workload.MineOrder) {
 	if slices.ContainsFunc(w.machines(), proves) {
 		w.doubt(ruleWallets, id, time.Minute, "mines for %s, want %s", order.Wallet, want)
 	} else if w.state.Proofs[order.Pool].Trial.Phase != state.ProofFailed { // A failed trial has its incident.
-		w.doubt(ruleWallets, id+" awaits a trial, and", trialTimeout, "mines for %s, want %s", order.Wallet, want)
+		key := doubtKey{ruleWallets, id + " awaits a trial, and"}
+		w.pauseWhileJobsUseRamp(key, m.n.site)
+		w.doubt(key.rule, key.subject, trialTimeout, "mines for %s, want %s", order.Wallet, want)
 	}
 }
