@@ -32,6 +32,7 @@ func TestACapacityHoldsUntilTheNodesOrTheRuleForRequestsChange(t *testing.T) {
 
 func TestARefusedRequestNamesItsFieldAndTheMostToAskFor(t *testing.T) {
 	script := func(s *workload.Spec) { s.Run.Script = "#!/bin/sh" }
+	oddCPUs := func(s *workload.Spec) { s.Run.CPUs.Amount = 1005 } // It fits, and must not be rounded.
 	for name, c := range map[string]struct {
 		policy      string
 		gpus        int
@@ -39,7 +40,7 @@ func TestARefusedRequestNamesItsFieldAndTheMostToAskFor(t *testing.T) {
 		field, most string
 	}{
 		"CPUs":                      {southSite, 1, []func(*workload.Spec){cpus(17), memory(1)}, "run.cpus", "cpus: 16"},
-		"memory":                    {southSite, 1, []func(*workload.Spec){memory(101), func(s *workload.Spec) { s.Run.CPUs.Amount = 1005 }}, "run.memory", "memory: 100GiB"},
+		"memory":                    {southSite, 1, []func(*workload.Spec){memory(101), oddCPUs}, "run.memory", "memory: 100GiB"},
 		"a batch script":            {southSite, 1, []func(*workload.Spec){memory(101), script}, "run.memory", "--mem=102400M"},
 		"too many GPUs in any case": {southSite, 3, []func(*workload.Spec){memory(101)}, "", ""},
 		"requests that are off":     {upgradedCluster, 1, []func(*workload.Spec){memory(101)}, "", ""},

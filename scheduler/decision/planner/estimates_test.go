@@ -131,3 +131,13 @@ func TestNoJobOutsideTheDecisionStopsForTheMargin(t *testing.T) {
 		expect.Equal(t, fmt.Sprint("the job stops under a cap that lacks ", short, " W"), w.decidedRound().Stops(id), want)
 	}
 }
+
+func TestSlowedOwnWorkCountsAtFullSpeedAgainstTheMargin(t *testing.T) {
+	for bid, want := range map[string]int64{"0": 300 - 20, "1": 200 - 20} {
+		w := newClusterWorld(t)
+		w.node("n1", "north", "g1", 1)
+		w.startNow(1, bid)
+		w.patchDevice("n1/0", func(d *state.Device) { d.Work.Watts = 200 })
+		expect.Equal(t, "watts above rest at a bid of "+bid, w.composed().headroom.runningJobWatts(), []int64{want})
+	}
+}

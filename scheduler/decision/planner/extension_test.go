@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -58,4 +59,31 @@ func TestTheAccountsWithoutAJobCountOnlyTheOtherRunningJobs(t *testing.T) {
 	got := claimsBase(w.s.View(), w.at, w.at).fairShareWithout(id).useOf(w.s.Jobs.Ref(id))
 	want := (2 * (time.Hour + heldGPUTime)).Milliseconds()
 	expect.Equal(t, "GPU time", got, accountUse{tenantUse: want, userUse: want})
+}
+
+func TestAGangThatMayHaveItsTurnForbidsAnExtensionWhateverItsUsersShare(t *testing.T) {
+	for name, c := range map[string]struct {
+		gpus   int
+		waited time.Duration
+		want   bool
+	}{
+		"a gang after a day":  {2, turnAfter, true},
+		"a gang before that":  {2, turnAfter - time.Millisecond, false},
+		"one GPU after a day": {1, turnAfter, false},
+	} {
+		w := worldOfG1(t, 2)
+		w.submitAs("bob", 1, 1)
+		w.run()
+		rival := w.submitAs("bob", 1, c.gpus, limit(8*time.Hour))
+		w.pass(c.waited)
+		id := w.submitAs("ann", 1, 1, limit(time.Hour))
+		w.patchJob(rival, func(j *state.Job) { j.NotBefore = w.at + 1 })
+		w.run()
+		w.wantPhase(workload.Active, id)
+		w.patchJob(rival, func(j *state.Job) {
+			j.NotBefore = 0
+			j.Reason = workload.Why(workload.CodeNoFit)
+		})
+		expect.Equal(t, name, Overtaken(w.s.View(), id, 48*time.Hour, w.at) == rival, c.want)
+	}
 }

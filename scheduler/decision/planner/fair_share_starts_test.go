@@ -2,10 +2,13 @@ package planner
 
 import (
 	"cmp"
+	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -115,5 +118,35 @@ func TestAWaitingJobCountsOnlyTheOwnersWhoGoFirstByTheirUse(t *testing.T) {
 		standing, _ := w.composed().Standing(id)
 		expect.Equal(t, name, [2]int{standing.TenantsAhead, standing.UsersAhead}, c.want)
 		expect.Equal(t, name+": position", standing.Position, 2)
+	}
+}
+
+func TestUnderOlderHabitsAndABatchSchedulerNoUserIsChargedForLikelyStarts(t *testing.T) {
+	w := worldOfG1(t, 4, upgradedCluster, "{kind: Tenant, name: lab, billing: internal}")
+	w.submitAs("ann", 2, 1)
+	w.submitAs("bob", 1, 1)
+	w.submitAs("eve", 1, 1, of("lab"))
+	tenants, users := w.daysCharged()
+	expect.Equal(t, "days", slices.Concat(tenants, users), make([]float64, 8))
+	expect.Equal(t, "owners", w.composed().queue.accounts, []state.Account{{Tenant: "default"}, {Tenant: "lab"}})
+	expect.Equal(t, "accounts under a batch scheduler", w.composedOn(terms{rule: Rule{JobsAtAnyPrice: true}}).queue.fairShare, nil)
+}
+
+func TestTheLikelyStartsAreTheStrongestInWhateverOrderTheyAreFound(t *testing.T) {
+	const free = 3
+	for seed := range uint64(20) {
+		starts := likelyStarts{weight: 1}
+		for _, id := range rand.New(rand.NewPCG(seed, 0)).Perm(20) {
+			starts.offer(&member{id: workload.JobID(id)}, 1, free, free)
+			if len(starts.jobs) >= 2*free {
+				t.Fatalf("seed %d: got %d jobs in memory, want fewer than %d", seed, len(starts.jobs), 2*free)
+			}
+		}
+		starts.settle()
+		var got []workload.JobID
+		for _, j := range starts.jobs {
+			got = append(got, j.job.id)
+		}
+		expect.Equal(t, fmt.Sprint("seed ", seed), got, []workload.JobID{0, 1, 2})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 )
 
@@ -44,4 +45,15 @@ func TestAPilotsRowAsksForItsCoinOnItsClass(t *testing.T) {
 		want := cell.class == b.inventory.units[i].class && cell.option.Coin == "RVN"
 		expect.Equal(t, fmt.Sprint("the row counts ", cell.option.ID, " on class ", cell.class), b.countsCell(b.Problem.Rows[0], k), want)
 	}
+}
+
+func TestNoPilotIsChosenForAModelThatIsOnTrialAtAnotherSite(t *testing.T) {
+	w := newWorld(t, realMiners, southSite, northHaving("power: {cap: 800W}"))
+	w.node("old", "north", "g1", 4)
+	w.run()
+	w.pass(time.Hour)
+	w.realNode("new", "g9", "", 2)
+	w.realNode("elsewhere", "g9", "", 1)
+	w.patchDevice("elsewhere/0", func(d *state.Device) { d.Site = "south" })
+	expect.Equal(t, "pilot", w.decidedRound().Board.terms.pilot, pilot{})
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -84,4 +85,25 @@ func TestGangsWithOtherRequestsShareNoSearch(t *testing.T) {
 		}
 		seen[key] = request
 	}
+}
+
+func TestAGangAcrossClassesReturnsToItsOtherNodesAfterALoss(t *testing.T) {
+	w := gangsAcrossRacks(t)
+	id := w.submit("gang", 3, "1", gangPerNode(1))
+	w.patchJob(id, func(j *state.Job) {
+		j.Attempts = []state.Attempt{{Number: 1, Phase: workload.Lost, Devices: []workload.DeviceID{"gone/0", "n3/1", "n4/1"}}}
+	})
+	w.run()
+	expect.Equal(t, "its last two nodes", w.current(id).Devices[1].Node()+" "+w.current(id).Devices[2].Node(), "n3 n4")
+}
+
+// The stronger gang has claimed three GPUs in its proposal, so the weaker one must contest them.
+func TestAContestedProposalAvoidsTheNodeThatLacksItsMemory(t *testing.T) {
+	w := gangsAcrossRacks(t)
+	w.wantOn(w.startNow(1, "9", memory(60)), "n1")
+	w.submit("stronger", 6, "2", gangPerNode(2))
+	id := w.submit("weaker", 3, "1", memory(70), gangPerNode(1))
+	b := w.composed()
+	_, offered := b.offering.jobAt[id]
+	expect.Equal(t, "the weaker gang has an offer", offered, true)
 }

@@ -135,3 +135,10 @@ func TestAnExtraReplicaWaitsForAMinimumOfItsRankThatRetries(t *testing.T) {
 	})
 	expect.Equal(t, "the extra replica's reason", w.composed().offering.waits[chat[1]].Code, workload.CodeReserved)
 }
+
+func TestAVictimWaitsForAReplicaThatRetriesUnlessThatKeepsFailing(t *testing.T) {
+	w, replica := crashedReplica(t, 1, bidOf(2e6))
+	expect.Equal(t, "after one exit", w.composed().retrying, []*state.Job{w.s.Jobs.Ref(replica)})
+	w.patchJob(replica, func(j *state.Job) { j.Failures = 5 })
+	expect.Equal(t, "after five", w.composed().retrying, nil)
+}

@@ -1,9 +1,11 @@
 package planner
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -41,4 +43,20 @@ func TestACapDoesNotWaitForANewJob(t *testing.T) {
 	w.pass(time.Minute)
 	w.set(curtail("400W"))
 	expect.Equal(t, "stops", len(w.run().Stops), 1)
+}
+
+// The cheap job has resumed a quarter of an hour ago, and backs off from targets for the rest of a horizon.
+func TestATargetWaitsForAJobThatBacksOffInsteadOfStoppingAHigherRank(t *testing.T) {
+	for resumed, want := range map[bool]int{true: 0, false: 1} {
+		w := worldOfG1(t, 3, targetHaving("use: training, measure: devices, max: 67%"))
+		w.startNow(1, "5", savesOften)
+		cheap := w.startNow(1, "1", savesOften)
+		if resumed {
+			earlier := state.Attempt{Phase: workload.Exited, Preempted: true, Cause: state.StopTarget}
+			w.patchJob(cheap, func(j *state.Job) { j.Attempts = append([]state.Attempt{earlier}, j.Attempts...) })
+		}
+		w.pass(15 * time.Minute)
+		w.judge("n1/2", sick(workload.Failing)) // The ceiling falls to one GPU.
+		expect.Equal(t, fmt.Sprint("stops after a return: ", resumed), len(w.run().Stops), want)
+	}
 }

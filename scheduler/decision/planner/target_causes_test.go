@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/model/targetspec"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -159,5 +160,111 @@ func TestAMinerNamesAFloorOnlyIfThatNeedsIt(t *testing.T) {
 		r := w.decidedRound()
 		cell := slices.IndexFunc(r.Result.Plan.Cells, func(c decide.CellPlan) bool { return c.Enter == 2 })
 		expect.Equal(t, keys, r.targetNeeding(cell) != decide.None, want)
+	}
+}
+
+func TestATargetCountsOnlyTheWorkOutsideTheDecisionThatItsTotalTakes(t *testing.T) {
+	for keys, want := range map[string]string{
+		"use: coin/KAS, measure: power, total: work, max: 100%":               "400 of 3400",
+		"use: coin/KAS, measure: devices, total: miners, per: day, max: 100%": "2 of 3",
+		"use: mining, measure: devices, total: gpus, per: day, max: 100%":     "2 of 3",
+		"use: mining, measure: power, max: 100%":                              "6400 of 6700",
+	} {
+		w := worldOfG1(t, 2, customer("acme", "energy: 0.08 USD/kWh"))
+		w.startNow(1, "1")
+		w.node("own", "north", "a1", 1)
+		w.node("acme", "north", "a1", 1)
+		w.node("n2", "north", "g1", 1)
+		w.run()
+		w.set(targetHaving(keys))
+		for _, node := range []string{"n1", "own", "acme"} {
+			w.set(overrideNamed("freeze-"+node, "scope: {node: "+node+"}, freeze: true"))
+		}
+		got := w.firstTarget()
+		expect.Equal(t, keys, fmt.Sprint(got.Amount, " of ", got.Total), want)
+	}
+}
+
+func TestWhatTheBooksCountForATarget(t *testing.T) {
+	mining, both := []workload.UseKind{workload.Mining}, []workload.UseKind{workload.Mining, workload.Training}
+	for keys, want := range map[string]*state.TargetFilter{
+		"use: mining, measure: devices, min: 10%":                         nil,
+		"use: mining, measure: devices, min: 10%, per: day":               {Use: "mining", Models: []workload.ModelName{"g1"}},
+		"use: mining, measure: devices, min: 10%, per: day, total: asics": nil,
+		"use: mining, measure: devices, min: 10%, per: day, of: active":   {Use: "mining", Models: []workload.ModelName{"g1"}, Total: both},
+		"use: mining, measure: power, min: 10%":                           {Use: "mining", Total: both},
+		"use: coin/KAS, measure: power, min: 10%, total: work":            {Use: "coin/KAS", OwnOnly: true, Total: mining},
+	} {
+		expect.Equal(t, keys, worldOfG1(t, 2, targetHaving(keys)).firstTarget().Books, want)
+	}
+}
+
+// The tenant's guarantee of two GPUs pays 2 USD/h. Hall a has three of the four GPUs that could provide it.
+func TestTheUnusedPartOfAGuaranteeCountsWhereItsGPUsStand(t *testing.T) {
+	for scope, want := range map[string]int64{"site: north": 2e6, "site: north, hall: a": 1.5e6, "model: g2": 0.5e6, "site: south": 0} {
+		w := newWorld(t, southSite, "{kind: Tenant, name: lumen, guarantee: 2 GPU, prices: [{gpu: 1 USD/GPU-h, guaranteed: 1 USD/GPU-h}]}")
+		w.node("n1", "north/a", "g1", 3)
+		w.node("n2", "north/b", "g2", 1)
+		w.node("s1", "south", "a1", 1)
+		w.set(targetHaving("use: training, measure: revenue, total: revenue, min: 1%, scope: {" + scope + "}"))
+		expect.Equal(t, scope, w.firstTarget().Amount, want)
+	}
+}
+
+// The cap lets one of the GPUs mine. Each would draw 200 W on KAS, and 250 W on RVN.
+func TestTheHardwaresMostCountsEveryAbleDeviceAtItsHighestDrawInTheUse(t *testing.T) {
+	for use, want := range map[string]int64{"coin/KAS": 400, "mining": 500} {
+		w := worldOfG1(t, 2, northWith("power: {cap: 300W}"), targetHaving("measure: power, total: cap, min: 9kW, use: "+use))
+		expect.Equal(t, use, w.firstTarget().Most, &want)
+	}
+}
+
+func TestATenantsLimitThatLeavesRoomForItsWaitingJobIsNoCause(t *testing.T) {
+	for gpus, want := range map[int][]string{1: nil, 2: {"Tenant/lab"}} {
+		w := worldOfG1(t, 3, tenant("lab", 0, 2), targetHaving("use: training, measure: devices, min: 9 GPUs"))
+		w.startNow(1, "1", of("lab"))
+		w.startNow(2, "9", protectedFor(time.Hour))
+		w.submit("waits", gpus, "1", of("lab"))
+		r := w.decidedRound()
+		row := slices.IndexFunc(r.Board.rows, func(n rowName) bool { return n.goal != nil })
+		expect.Equal(t, fmt.Sprint("beside a job of ", gpus, " GPUs"), r.limitingTenants(r.Board.countedBy(row)), want)
+	}
+}
+
+func TestOnlyAProofThatRulesOutAFixedBoundNamesTheBestShare(t *testing.T) {
+	for name, c := range map[string]struct {
+		keys     string
+		possible int64
+		want     workload.PPM
+	}{
+		"less than a floor": {"min: 50%", 250_000, 250_000},
+		"exactly the floor": {"min: 50%", 500_000, -1},
+		"a moving total":    {"min: 50%, of: active", 250_000, -1},
+	} {
+		b := worldOfG1(t, 4, targetHaving("use: training, measure: devices, "+c.keys)).composed()
+		expect.Equal(t, name, b.bestShare(decide.TargetReport{WantedPPM: 500_000, BestPossiblePPM: c.possible}, 4), c.want)
+	}
+}
+
+// A floor on the jobs' share asks for nothing once no job is left, so the solver alone would not miss the victims.
+func TestAnExchangeTakesNoWorkFromAMissedShareOfAMovingTotal(t *testing.T) {
+	for tenantOfVictim, want := range map[string]workload.Phase{"lab": workload.Queued, "default": workload.Active} {
+		w := newWorld(t, tenant("lab", 0, 9))
+		w.machine("n1", "north", 2)
+		w.startNow(1, "0.1", memory(90), of(tenantOfVictim))
+		w.node("asic", "north", "a1", 1)
+		w.set(targetHaving("measure: power, of: active, use: tenant/lab, min: 50%"))
+		w.run()
+		w.pass(time.Hour)
+		id := w.submit("higher", 1, "9", memory(60))
+		w.run()
+		expect.Equal(t, "the higher bid beside a job of "+tenantOfVictim, w.s.Jobs.At(id).Phase, want)
+	}
+}
+
+func TestOnlyAPeriodsCeilingOnJobsPacesTheirStarts(t *testing.T) {
+	for keys, want := range map[string]bool{"use: training, max: 50%, per: day": true, "use: mining, max: 50%, per: day": false} {
+		b := worldOfG1(t, 4, targetHaving("measure: devices, "+keys)).composed()
+		expect.Equal(t, keys, b.rows[0].pacesJobs(), want)
 	}
 }
