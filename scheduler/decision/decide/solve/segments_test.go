@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/decidetest"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/verify"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/testenv"
 )
 
@@ -87,4 +88,16 @@ func checkSegmentsPlaced(t *testing.T, p *decide.Problem, inv decide.Inventory, 
 			t.Errorf("got the devices %v by node, want %+v", byNode, s)
 		}
 	}
+}
+
+func TestSegmentsShareAnOffersPayAndKeepItsOverdraw(t *testing.T) {
+	p := cappedRacks(2)
+	addWaiting(&p, 1_000_000, 3, 0)
+	p.Offers[0].PaidMicroPerHour = 3_000_000
+	p.Offers[0].OverdrawWatts = 40
+	var got [][2]int64
+	for _, s := range compile(&p).segments {
+		got = append(got, [2]int64{s.PaidMicroPerHour, s.OverdrawWatts})
+	}
+	expect.Equal(t, "pay and overdraw on two nodes and on one", got, [][2]int64{{2_000_000, 40}, {1_000_000, 40}})
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/testenv"
 )
 
@@ -71,20 +72,31 @@ func TestAFloorOfMinersTakesTheFrugalOnes(t *testing.T) {
 	}
 }
 
+// minersUnderACap has three ASICs and seven GPUs, of which three can run jobs.
+func minersUnderACap(capW int64) decide.Problem {
+	p := decide.Problem{Tenants: 1, Coins: 1, Policy: decide.Policy{HorizonMinutes: 60}}
+	p.Zones = []decide.Zone{{Parent: decide.None, CapW: capW, EnergyMicroPerKWh: 40_000}}
+	for c, kind := range []struct{ devices, running, gross, watts int64 }{{3, 1, 270_000, 3300}, {3, 3, 31_000, 280}, {4, 4, 50_000, 410}} {
+		p.Classes = append(p.Classes, decide.Class{Devices: kind.devices, IdleWatts: 30, Trainable: c == 1})
+		p.Mining = append(p.Mining, decide.MiningCell{Class: c, GrossMicroPerHour: kind.gross, WattsMeter: kind.watts, Current: kind.running,
+			EnterMicro: kind.gross / 20})
+	}
+	return p
+}
+
 func TestASmallFleetFillsItsCapWithTheBestMixOfMiners(t *testing.T) {
-	for capW := int64(7000); capW < 9000; capW += 100 {
-		p := decide.Problem{Tenants: 1, Coins: 1, Policy: decide.Policy{HorizonMinutes: 60}}
-		p.Zones = []decide.Zone{{Parent: decide.None, CapW: capW, EnergyMicroPerKWh: 40_000}}
-		for c, kind := range []struct{ devices, running, gross, watts int64 }{{3, 1, 270_000, 3300}, {3, 3, 31_000, 280}, {4, 4, 50_000, 410}} {
-			p.Classes = append(p.Classes, decide.Class{Devices: kind.devices, IdleWatts: 30})
-			p.Mining = append(p.Mining, decide.MiningCell{Class: c, GrossMicroPerHour: kind.gross, WattsMeter: kind.watts, Current: kind.running,
-				EnterMicro: kind.gross / 20})
+	for step := range int64(40) {
+		capW := 7000 + step/2*100
+		p := minersUnderACap(capW)
+		if step%2 == 1 {
+			p.Jobs = []decide.Job{{Current: decide.None}}
+			p.Offers = []decide.Offer{{Class: 1, Width: 1, NetMicroPerHour: 1_000_000, WattsMeter: 300}}
 		}
 		r, _ := Solve(&p, nil, decide.Budget{})
 		mustVerify(t, &p, &r)
 		_, got, _ := weigh(&p, &r.Plan)
 		if _, want, _ := brute(&p); got != want {
-			t.Errorf("under %d W: got the value %d, want %d", capW, got, want)
+			t.Errorf("under %d W, with %d jobs: got the value %d, want %d", capW, len(p.Jobs), got, want)
 		}
 	}
 }
@@ -104,5 +116,46 @@ func TestAHigherBidReplacesAJobUnderAMissedFloor(t *testing.T) {
 	mustVerify(t, &p, &r)
 	if want := []int{decide.None, 1}; !slices.Equal(r.Plan.Jobs, want) {
 		t.Errorf("got the offers %v, want %v", r.Plan.Jobs, want)
+	}
+}
+
+// The floor asks for more power than all GPUs can draw. Each job pays twice as much on the second class.
+func TestUnderAMissedFloorASmallFleetRunsTheBestJobs(t *testing.T) {
+	for seed := range testenv.Size[uint64](30, 200) {
+		rng := splitmix(seed)
+		p := decide.Problem{Tenants: 1, Coins: 1, Policy: decide.Policy{HorizonMinutes: 60}, Zones: []decide.Zone{{Parent: decide.None, CapW: -1}}}
+		p.Classes = []decide.Class{{Devices: 4, Trainable: true}, {Devices: 5, Trainable: true}}
+		p.Rows = []decide.Row{{Kind: decide.RowAmount, Sense: decide.AtLeast, Part: decide.PartJobs, Measure: decide.MeasurePower, Limit: 9000}}
+		for j := range 6 {
+			width, bid := rng.between(1, 4), rng.between(100_000, 900_000)
+			p.Jobs = append(p.Jobs, decide.Job{Current: decide.None})
+			for c := range p.Classes {
+				p.Offers = append(p.Offers, decide.Offer{Job: j, Class: c, Width: width, NetMicroPerHour: width * bid * int64(1+c), WattsMeter: width * 300})
+			}
+		}
+		r, _ := Solve(&p, nil, decide.Budget{})
+		mustVerify(t, &p, &r)
+		_, got, _ := weigh(&p, &r.Plan)
+		if _, want, _ := brute(&p); got != want {
+			t.Errorf("seed %d: got the value %d, want %d", seed, got, want)
+		}
+	}
+}
+
+func TestOnlyAMinerThatPaysAndLacksPowerStartsASearchOfMixes(t *testing.T) {
+	for name, c := range map[string]struct {
+		capW, gross, miners int64
+		want                bool
+	}{
+		"one watt too few":         {599, 50_000, 1, true},
+		"just enough power":        {600, 50_000, 1, false},
+		"a miner that breaks even": {599, 0, 1, false},
+		"all devices mine":         {600, 50_000, 2, false},
+	} {
+		p := decide.Problem{Coins: 1, Policy: decide.Policy{HorizonMinutes: 60}, Zones: []decide.Zone{{Parent: decide.None, CapW: c.capW}},
+			Classes: []decide.Class{{Devices: 2}}, Mining: []decide.MiningCell{{GrossMicroPerHour: c.gross, WattsMeter: 300}}}
+		s := newState(compile(&p))
+		s.addCell(0, c.miners)
+		expect.Equal(t, name, s.capKeepsMinerOut(), c.want)
 	}
 }
