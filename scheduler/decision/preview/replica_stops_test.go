@@ -68,3 +68,27 @@ func TestAnUpdateMeansAnOutageIfTheSuccessorNeedsTheOnlyReplicasGPU(t *testing.T
 		expect.Equal(t, name, got, tc.want)
 	}
 }
+
+func TestAnUpdateReplacesEachOldReplicaThatDoesNotStopAtOnce(t *testing.T) {
+	c := serving(t, "a", "b")
+	stop := &state.ServiceScaled{Service: chat, Over: c.Index + 1, Wanted: 1, Stop: []workload.JobID{1}}
+	var got []string
+	for _, stop := range c.follow(c.serviceOf("v2"), state.Command{Scaled: stop}) {
+		got = append(got, fmt.Sprint(stop.Job.ID, " ", stop.Timing == OnceReplaced))
+	}
+	expect.Equal(t, "a replica that stops at once is replaced too", got, []string{"1 false"})
+}
+
+func TestAnUpdateMeansNoOutageIfTheSuccessorCannotUseTheReplicasGPU(t *testing.T) {
+	c := serving(t, "a", "b")
+	update := c.serviceOf("v2")
+	update.Service.Spec.Job.Gang.GPUs = 2
+	c.runJob(jobSpec(), "b")
+	got := c.follow(update, state.Command{Scaled: &state.ServiceScaled{Service: chat, Over: c.Index + 1, Wanted: 1, Canary: true}})
+	expect.Equal(t, "timing", got[0].Timing, OnceReplaced)
+}
+
+func TestADrainWithoutADeadlineStopsAReplicaOnceItIsReplaced(t *testing.T) {
+	got := serving(t, "a", "b").follow(state.Command{Drain: &state.NodesDrained{Nodes: []workload.NodeID{"a"}}})[0]
+	expect.Equal(t, "timing, latest stop and grace", []any{got.Timing, got.Within, got.Grace}, []any{OnceReplaced, time.Duration(0), time.Minute})
+}

@@ -53,3 +53,24 @@ func TestADateHasAKnownCostOnlyAfterTheFirstBenchmarks(t *testing.T) {
 		expect.Equal(t, "the cost is known", Ahead{}.Price(v, policy, "t", noon, noon)[0].Target.Cost.Known, measured)
 	}
 }
+
+func TestOnlyAGPUOnTrialWithoutAnyKnownHashrateIsInItsFirstBenchmark(t *testing.T) {
+	for name, c := range map[string]struct {
+		intent   state.Intent
+		measured bool
+		want     []workload.DeviceID
+	}{
+		"on trial":             {state.IntentTrial, false, []workload.DeviceID{"n/0"}},
+		"not on trial":         {"", false, nil},
+		"measured once before": {state.IntentTrial, true, nil},
+	} {
+		v := measuredGPU(t, minerFor("kheavyhash, kawpow"))
+		if !c.measured {
+			v.Readings = nil
+		}
+		d := v.Devices.At("n/0")
+		d.Intended = c.intent
+		v.Devices.Put(d.ID, d)
+		expect.Equal(t, name, firstTrials(v), c.want)
+	}
+}
