@@ -114,3 +114,12 @@ func TestAListIsGuardedLikeAWallet(t *testing.T) {
 			[]any{true, []string(nil)})
 	}
 }
+
+func TestNamedAccountsAreAddedAloneAndOnlyOnce(t *testing.T) {
+	_, op := hallOfAccounts(t, "acme.1", "acme.2", "mine.1")
+	for _, want := range [][]string{{"acme"}, nil} {
+		m, err := op.AllowAccounts(as(t, "olga", identity.Operator), &sluicev1.AllowAccountsRequest{Tenant: "acme", Accounts: []string{"acme"}})
+		expect.NoError(t, err)
+		expect.Equal(t, "added, and applied", fmt.Sprint(m.GetAdded(), m.GetApplied() != nil), fmt.Sprint(want, want != nil))
+	}
+}

@@ -142,3 +142,45 @@ func TestReplaceBoardRefuses(t *testing.T) {
 		t.Errorf("before the upgrade is finalized: got %v, want the version that it needs", err)
 	}
 }
+
+func TestAMachineThatIsGoneGetsANewBoardDespiteAnOldReading(t *testing.T) {
+	for name, change := range map[string]func(*workload.Device){
+		"it does not answer": func(*workload.Device) {},
+		"it is gone": func(d *workload.Device) {
+			d.Defies = workload.Defiance{}
+			d.SetCondition(workload.FaultGone, "")
+		},
+	} {
+		f, op := withNewBoard(t, "")
+		f.describe("rig/0", change)
+		f.samples["rig/0"] = workload.Sample{Device: "rig/0", At: part.Wall()}
+		expect.Equal(t, name+": the board is connected", replaceBoardAs(t, op, true).GetConnected(), true)
+	}
+}
+
+func TestOnlyTheNameOfTheInterimDeviceRepeatsAReplacement(t *testing.T) {
+	_, op := withNewBoard(t, "")
+	replaceBoardAs(t, op, false)
+	for req, want := range map[*sluicev1.ReplaceBoardRequest]string{
+		{Device: "rig/0", Board: "rig/9"}:     `there is no device "rig/9"`,
+		{Device: "rig/9", Board: newBoardMAC}: `there is no device "rig/9" > sluice device list`,
+	} {
+		_, err := op.ReplaceBoard(as(t, "ann", identity.Operator), req)
+		wantParts(t, refusal(err), want)
+	}
+}
+
+func TestASitesOperatorMayNotReplaceABoardThatAContractNames(t *testing.T) {
+	f, op := withNewBoard(t, "")
+	before := f.View().Index
+	ned := identity.WithCaller(t.Context(), identity.Caller{Name: "ned", Sites: []workload.SiteName{"hall-1"}})
+	_, err := op.ReplaceBoard(ned, &sluicev1.ReplaceBoardRequest{Device: "rig/0", Board: "rig/1"})
+	expect.Equal(t, "the refusal and the log", []any{kindOf(err), f.View().Index}, []any{workload.Denied, before})
+}
+
+func TestASitesOperatorServicesNoDeviceOfAnotherSite(t *testing.T) {
+	_, op := working(t)
+	ned := identity.WithCaller(t.Context(), identity.Caller{Name: "ned", Sites: []workload.SiteName{"hall-2"}})
+	_, err := op.TendDevices(ned, &sluicev1.TendDevicesRequest{Devices: []string{"n01/0"}, Action: "reboot"})
+	wantParts(t, refusal(err), "ned may not service devices of site hall-1")
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/api/metrics"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -127,4 +128,20 @@ func TestDevicesIncidentsAndMetricsAgreeOnWhatIsInTrouble(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestADeviceShowsItsFaultItsLossAndItsRangeOfPowerLimits(t *testing.T) {
+	f, op := working(t)
+	f.must(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
+	f.describe("n01/0", func(d *workload.Device) {
+		d.PowerRange = workload.PowerRange{Fixed: true, Min: 100, Max: 320}
+		d.SetCondition(workload.FaultOverheated, "")
+	})
+	f.work()
+	g, neighbour := explainGPU(t, op, "n01/0").GetGpu(), explainGPU(t, op, "n01/1").GetGpu()
+	expect.Equal(t, "power limits", []any{g.MinPowerLimitW, g.MaxPowerLimitW, g.PowerLimitFixed}, []any{int64(100), int64(320), true})
+	expect.Equal(t, "the fault", []any{g.HealthCode, g.Hot, g.LossPerHour > 0}, []any{workload.FaultHot, true, true})
+	expect.Equal(t, "its neighbour's", []any{neighbour.HealthCode, neighbour.Hot, neighbour.LossPerHour > 0}, []any{"", false, false})
+	f.samples["n01/1"] = workload.Sample{At: part.Wall(), Hot: true}
+	expect.Equal(t, "hot by a sample", explainGPU(t, op, "n01/1").GetGpu().GetHot(), true)
 }

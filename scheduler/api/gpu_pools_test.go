@@ -1,10 +1,14 @@
 package api
 
 import (
+	"context"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -35,4 +39,26 @@ func TestStaffAndOwnerSeeAMachinesAccount(t *testing.T) {
 	n.answers("vito", "GET /api/v1/gpus?node=rig", `"account":"second","worker":"r1s1"`, `"party":"host"`, "!other")
 	n.answers("bob", "GET /api/v1/gpus?node=rig", "rig/1", "!second", "!other", "!b.example")
 	n.answers("vera", "GET /api/v1/explain/gpus/rig/0", "which is the host's and not its owner's")
+}
+
+func TestOnlyTheHostLearnsOfAccountsThatAreRightForEveryOwner(t *testing.T) {
+	f, op := hallOfAccounts(t, "acme.1", "stranger.1")
+	f.apply("{kind: Wallet, name: unused, coin: KAS, address: stranger}")
+	f.register("z01") // The last devices have no pools.
+	customer := identity.WithCaller(t.Context(), identity.Caller{Name: "cleo", Tenants: []workload.TenantName{"acme"}})
+	for who, want := range map[context.Context][]string{as(t, "ann", identity.Admin): {"stranger"}, customer: nil} {
+		m, err := op.ListGpus(who, &sluicev1.ListGpusRequest{})
+		expect.NoError(t, err)
+		expect.Equal(t, "accounts", m.GetUnassignedAccounts(), want)
+	}
+}
+
+func TestOnlyTheSlotAtWhichAMachineWorksIsActive(t *testing.T) {
+	f, _ := hallOfAccounts(t, "acme.1", "me.1")
+	f.describe("hall/1", func(d *workload.Device) {
+		d.Slots = workload.JoinSlots([]workload.PoolSlot{{Pool: "a.example:1", User: "me.1"}, {Pool: "b.example:1", User: "me.1"}})
+	})
+	g := &sluicev1.Gpu{Pool: "b.example:1"}
+	addPools(g, f.View().Devices.Ref("hall/1"))
+	expect.Equal(t, "active", []bool{g.Pools[0].GetActive(), g.Pools[1].GetActive()}, []bool{false, true})
 }

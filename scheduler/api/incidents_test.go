@@ -1,12 +1,15 @@
 package api
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -80,4 +83,12 @@ func TestJoinCommand(t *testing.T) {
 	if _, err := op.IssueToken(admin, &sluicev1.IssueTokenRequest{Kind: "node", Site: "a\nb"}); kindOf(err) != workload.Invalid || !strings.Contains(err.Error(), "control") {
 		t.Errorf("two lines: %v", err)
 	}
+}
+
+func TestACallerLearnsItsTenantsAndTheirTimeLimits(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "limits: {defaultTime: 2h, maxTime: 8h}")
+	m, err := c.op.GetCaller(c.rita, &sluicev1.GetCallerRequest{})
+	expect.NoError(t, err)
+	expect.Equal(t, "tenants, default and longest time", fmt.Sprint(m.GetTenants(), m.GetDefaultTimeMs(), m.GetMaxTimeMs()),
+		fmt.Sprint([]string{"red"}, 2*workload.HourMillis, 8*workload.HourMillis))
 }

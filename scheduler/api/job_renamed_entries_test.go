@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -142,7 +143,8 @@ func (v *shardedVisit) Recv() (*sluicev1.VisitReply, error) {
 	return next, nil
 }
 
-func TestListingAndDeletionFollowAnotherNodesRename(t *testing.T) {
+// withShardedJob has the ended job 1, whose files lie on shardedNodes.
+func withShardedJob(t *testing.T) (*shardedNodes, sluicev1.OperatorServer) {
 	f, _ := working(t)
 	f.must(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
 	ranks := []workload.NodeID{"n01", "n02"}
@@ -157,7 +159,12 @@ func TestListingAndDeletionFollowAnotherNodesRename(t *testing.T) {
 	f.work()
 	nodes, core := &shardedNodes{fake: f}, f.core()
 	core.Sessions = nodes
-	op, ann := NewOperator(core, quiet()), as(t, "ann", identity.Admin)
+	return nodes, NewOperator(core, quiet())
+}
+
+func TestListingAndDeletionFollowAnotherNodesRename(t *testing.T) {
+	nodes, op := withShardedJob(t)
+	ann := as(t, "ann", identity.Admin)
 	rows := func(m *sluicev1.FileList, err error) (list []string) {
 		t.Helper()
 		expect.NoError(t, err)
@@ -174,4 +181,51 @@ func TestListingAndDeletionFollowAnotherNodesRename(t *testing.T) {
 	expect.Equal(t, "the deletion", rows(op.DeleteJobFiles(ann, &sluicev1.DeleteJobFilesRequest{Id: "1", Path: "save"})),
 		[]string{"n01:save 10", "n02:save 10"})
 	expect.Equal(t, "what the nodes have deleted", nodes.deleted, []string{"n02:tmp", "n01:save"})
+}
+
+func TestARenamedEntryGetsItsOwnRowOnItsOwnNode(t *testing.T) {
+	renamed := renamedOnN2("tmp/", "new/best/", "tmp/shard", "new/best/shard", "old/", "tmp/")
+	renamed["n2"][1].ModTime = 7e9
+	elsewhere := &sluicev1.FileEntry{Node: "n1", Path: "tmp", Bytes: 5}
+	checkpoints := &sluicev1.FileEntry{Node: "n2", Path: "tmp", Bytes: 6, Checkpoints: true}
+	got := renamed.relist(".", []*sluicev1.FileEntry{{Node: "n2", Path: "tmp", Bytes: 10, Directory: true}, elsewhere, checkpoints})
+	wantMessage(t, "rows", &sluicev1.FileList{Entries: got}, &sluicev1.FileList{Entries: []*sluicev1.FileEntry{
+		{Node: "n1", Path: "tmp", Bytes: 5}, {Node: "n2", Path: "tmp", Bytes: 6, Checkpoints: true},
+		{Node: "n2", Path: "new", Bytes: 10, Directory: true, ModifiedMs: 7000}, {Node: "n2", Path: "tmp", Directory: true}}})
+
+	file := renamedOnN2("tmp/shard", "new/shard").relist(".", nil)
+	expect.Equal(t, "the row above a renamed file is a directory", file[0].GetDirectory(), true)
+}
+
+func TestRenamesCountOnlyInTheEndedFolderOfAJobWhoseNodesAllAnswer(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*fake, *state.Job)
+		node   string
+		want   []string
+	}{
+		"an ended job":     {func(*fake, *state.Job) {}, "", []string{"n02:tmp", "n01:save"}},
+		"on one node":      {func(*fake, *state.Job) {}, "n01", []string{"n01:save"}},
+		"without a folder": {func(_ *fake, j *state.Job) { j.Folder = false }, "", []string{"n01:save"}},
+		"an offline node": {func(f *fake, _ *state.Job) {
+			f.must(state.Command{Silent: &state.NodesSilent{Nodes: []workload.NodeID{"n02"}}})
+		}, "", []string{"n01:save"}},
+	} {
+		nodes, op := withShardedJob(t)
+		j := nodes.state.Jobs.At(1)
+		c.change(nodes.fake, &j)
+		nodes.state.Jobs.Put(1, j)
+		nodes.observe()
+		_, _ = op.DeleteJobFiles(as(t, "ann", identity.Admin), &sluicev1.DeleteJobFilesRequest{Id: "1", Path: "save", Node: c.node})
+		expect.Equal(t, name, nodes.deleted, c.want)
+	}
+}
+
+func TestAPathThatOnlySomeNodesHaveIsNoFailure(t *testing.T) {
+	_, op := withShardedJob(t)
+	ctx, warnings := withHeaders(as(t, "ann", identity.Admin))
+	listed, err := op.ListJobFiles(ctx, &sluicev1.ListJobFilesRequest{Id: "1", Path: "save"})
+	expect.NoError(t, err)
+	deleted, err := op.DeleteJobFiles(ctx, &sluicev1.DeleteJobFilesRequest{Id: "1", Path: "save"})
+	expect.NoError(t, err)
+	expect.Equal(t, "warnings", slices.Concat(listed.GetWarnings(), deleted.GetWarnings(), strings.Fields(warnings())), nil)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -292,4 +293,47 @@ func TestABatchsAnswerHasDocumentsWhileItHasRoomAndWithholdsForeignJobs(t *testi
 	got := []bool{results[0].GetDocumentOmitted(), results[1].GetDocumentOmitted(), results[1].GetJob().GetSpecYaml() == ""}
 	expect.Equal(t, "omitted: the first, the second, and its text", got, []bool{false, true, true})
 	wantMessage(t, "the foreign job", results[2].GetJob(), &sluicev1.Job{Id: "2", Withheld: true})
+}
+
+func TestAChangeThatNeedsARefusedOneNamesThatRefusalInFull(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "")
+	own := c.submit(c.rita, "name: own")
+	next := holdChange(own)
+	next.NeedsPrevious = true
+	results := c.change(c.rita, &sluicev1.ChangeJobsRequest{Changes: []*sluicev1.JobChange{holdChange("99"), next}})
+	wantMessage(t, "the second refusal", results[1].GetRefusal(), results[0].GetRefusal())
+	expect.Equal(t, "held", c.job(own).Held, false)
+}
+
+func TestABatchThatIsTooLargeForOneCommandIsRefused(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "")
+	const jobs, each = 40, 100_000 // The variables differ, and together exceed maxBatchBytes.
+	c.submit(c.rita, fmt.Sprintf("name: sweep, array: {indices: 0-%d}", jobs-1))
+	before := c.View().Index
+	changes := changesOf(jobs, func(id string) *sluicev1.JobChange {
+		return &sluicev1.JobChange{Update: &sluicev1.UpdateJobRequest{Id: id, Env: map[string]string{"A": id + strings.Repeat("x", each)}}}
+	})
+	_, err := c.op.ChangeJobs(c.rita, &sluicev1.ChangeJobsRequest{Changes: changes})
+	wantParts(t, refusal(err), "take more than 3 MiB", "send them in several requests")
+	expect.Equal(t, "the log", c.View().Index, before)
+}
+
+func TestOnlyTheFirstWaitingJobsOfABatchGetAVerdict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newSharedCluster(t, config.LimitsEnforced, "")
+		const running = 2
+		c.submit(c.rita, fmt.Sprintf("name: runs, array: {indices: 1-%d}", running))
+		c.work()
+		c.submit(c.rita, fmt.Sprintf("name: waits, array: {indices: 0-%d}", workload.MaxTrials+1))
+		changes := changesOf(running+workload.MaxTrials+2, func(id string) *sluicev1.JobChange {
+			return &sluicev1.JobChange{Update: &sluicev1.UpdateJobRequest{Id: id, BidMicroPerHour: new(int64(3e6))}}
+		})
+		changes[running] = cancelChange(changes[running].GetUpdate().GetId())
+		changes[running+1].Update = &sluicev1.UpdateJobRequest{Id: changes[running+1].GetUpdate().GetId(), Gpus: new(int64(2))}
+		var got strings.Builder
+		for _, r := range c.change(c.rita, &sluicev1.ChangeJobsRequest{Changes: changes}) {
+			got.WriteString(map[bool]string{true: "v", false: "-"}[r.GetJob().GetTrial().GetVerdict() != ""])
+		}
+		expect.Equal(t, "verdicts of two running jobs, a cancelled one and the rest", got.String(), "---"+strings.Repeat("v", workload.MaxTrials)+"-")
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -56,4 +57,12 @@ func TestCancelSeveralJobs(t *testing.T) {
 			t.Errorf("job %d is %s", id, phase)
 		}
 	}
+}
+
+func TestACancellationNamesItsAuthorOnlyOnceEveryServerCanReadThat(t *testing.T) {
+	f, _ := working(t)
+	sue := as(t, "sue", identity.Submitter)
+	expect.Equal(t, "before", prepareCancel(sue, f.View(), state.Job{ID: 1}), &state.JobCancelled{Job: 1})
+	f.must(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
+	expect.Equal(t, "after", prepareCancel(sue, f.View(), state.Job{ID: 1}), &state.JobCancelled{Job: 1, By: "sue"})
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -42,4 +43,12 @@ func TestAReportReachesBackToItsStartWithinItsLimit(t *testing.T) {
 	for from, want := range map[int64]int64{0: 0, 1: maxMoneyHours, running - 5*workload.HourMillis: 5 + 2, 2 * running: 1} {
 		expect.Equal(t, fmt.Sprint("hours from ", from), hoursSinceStart(&sluicev1.GetMoneyRequest{FromMs: from}, running, time.UTC), want)
 	}
+}
+
+func TestAReportFromADayReachesBackToThatDaysStart(t *testing.T) {
+	running := start.Add(30 * time.Hour)
+	day := config.DateOf(running, time.UTC)
+	begins, _ := day.Begins(time.UTC)
+	want := hoursSinceStart(&sluicev1.GetMoneyRequest{FromMs: int64(begins)}, running, time.UTC)
+	expect.Equal(t, "hours", hoursSinceStart(&sluicev1.GetMoneyRequest{FromDay: string(day)}, running, time.UTC), want)
 }

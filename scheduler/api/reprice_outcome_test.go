@@ -3,11 +3,14 @@ package api
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func TestACorrectionSaysWhatRisesOrFalls(t *testing.T) {
@@ -23,5 +26,28 @@ func TestOnlyAGrownGuaranteeGetsANote(t *testing.T) {
 		addOutcomes(m, []state.Repriced{{Of: config.Key{Kind: config.KindTenant, Name: "acme"}, LateGPUs: late}}, "USD")
 		expect.Equal(t, "notes", len(m.GetNotes()), len(want))
 		wantParts(t, strings.Join(m.GetNotes(), "\n"), want...)
+	}
+}
+
+func TestACorrectionSumsOnlyItsSitesEnergyOrItsCoinsRevenue(t *testing.T) {
+	f, op := working(t)
+	f.advance(2 * time.Hour)
+	f.observe()
+	var energy, revenue workload.Money
+	span := workload.Window{From: start, Until: f.now}
+	f.Book(func(b *ledger.Book) {
+		for h := range b.Ended(span) {
+			for _, l := range h.Lines {
+				energy += l.Energy
+				revenue += l.Revenue
+			}
+		}
+	})
+	expect.Equal(t, "the hall has mined", energy > 0 && revenue > 0, true)
+	for of, want := range map[config.Key]workload.Money{
+		{Kind: config.KindSite, Name: "hall-1"}: energy, {Kind: config.KindSite, Name: "KAS"}: 0,
+		{Kind: config.KindCoin, Name: "KAS"}: revenue, {Kind: config.KindCoin, Name: "hall-1"}: 0,
+	} {
+		expect.Equal(t, of.String(), op.(*operator).pricedAmount(pricedHours{of: of, span: span}), want)
 	}
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"context"
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -74,4 +75,31 @@ func TestANameMeansTheOnlyNamesakeWhoHasTheSecret(t *testing.T) {
 		f.must(state.Command{Secret: &state.SecretChanged{Name: "key", Person: step.sets, Sealed: []byte("x")}})
 		expect.Equal(t, "once "+string(step.sets)+" has it", secretOwner(f.View(), "key", "bob"), step.want)
 	}
+}
+
+func TestWhoseSecretAPersonNamesAndWhoSeesItListed(t *testing.T) {
+	f, op := withTwoBobs(t)
+	f.must(state.Command{Secret: &state.SecretChanged{Name: "key", Person: "bob~2", Sealed: []byte("sealed with another key")}})
+	kim, olga, ada := as(t, "kim", identity.Submitter), as(t, "olga", identity.Operator), as(t, "ada", identity.Admin)
+	_, err := op.SetSecret(kim, &sluicev1.SetSecretRequest{Name: "own", Value: []byte("x")})
+	expect.NoError(t, err)
+	listed := func(who context.Context) map[string]bool {
+		m, err := op.ListSecrets(who, &sluicev1.ListSecretsRequest{})
+		expect.NoError(t, err)
+		unreadable := map[string]bool{}
+		for _, s := range m.GetSecrets() {
+			unreadable[s.GetName()] = s.GetUnreadable()
+		}
+		return unreadable
+	}
+	expect.Equal(t, "kim's list", listed(kim), map[string]bool{"own": false})
+	expect.Equal(t, "an operator's list", listed(olga), map[string]bool{"own": false, "key": true})
+	expect.Equal(t, "an admin's list", listed(ada), listed(olga))
+	_, err = op.DeleteSecret(kim, &sluicev1.DeleteSecretRequest{Name: "key", Person: "bob"})
+	expect.Equal(t, "kim's deletion of bob's", kindOf(err), workload.Denied)
+	_, err = op.DeleteSecret(olga, &sluicev1.DeleteSecretRequest{Name: "key", Person: "bob"})
+	expect.NoError(t, err)
+	_, err = op.DeleteSecret(kim, &sluicev1.DeleteSecretRequest{Name: "own", Person: "kim"})
+	expect.NoError(t, err)
+	expect.Equal(t, "the list after both deletions", listed(olga), map[string]bool{})
 }

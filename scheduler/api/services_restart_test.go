@@ -1,10 +1,14 @@
 package api
 
 import (
+	"context"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
@@ -97,4 +101,59 @@ func TestARestartIsCheckedAndPreviewedLikeAnUpdate(t *testing.T) {
 
 	c.must(state.Command{Secret: &state.SecretChanged{Name: "key", Person: "rita"}})
 	wantParts(t, restart(true), "has a secret key")
+}
+
+// servingWithSecrets has rita's service chat, whose two replicas use her secrets a and b.
+func servingWithSecrets(t *testing.T) (c *sharedCluster, document string, set func(name, value string) *sluicev1.Secret) {
+	c = newSharedCluster(t, config.LimitsEnforced, "")
+	document = "{kind: Service, name: chat, replicas: {min: 2, max: 2}, job: {gang: {gpus: 1}, run: {command: [v1], secrets: [b, a]}}, serve: {}}"
+	set = func(name, value string) *sluicev1.Secret {
+		m, err := c.op.SetSecret(c.rita, &sluicev1.SetSecretRequest{Name: name, Value: []byte(value)})
+		expect.NoError(t, err)
+		return m
+	}
+	set("a", "old")
+	set("b", "old")
+	_, err := c.op.ApplyService(c.rita, &sluicev1.ApplyServiceRequest{Document: document})
+	expect.NoError(t, err)
+	c.scale()
+	return c, document, set
+}
+
+func TestTheWarningOfOldSecretsNamesEachOnceUntilAnUpdateReplacesThem(t *testing.T) {
+	c, document, set := servingWithSecrets(t)
+	set("b", "new")
+	m := set("a", "new")
+	const warning = "service red/chat still has the old value of secret a, b in 2 replicas; for the new value, run: sluice service restart red/chat"
+	expect.Equal(t, "services and warnings", [][]string{m.GetOutdatedServices(), m.GetWarnings()}, [][]string{{"red/chat"}, {warning}})
+	for text, want := range map[string]bool{document: true, strings.Replace(document, "v1", "v2", 1): false} {
+		applied, err := c.op.ApplyService(c.rita, &sluicev1.ApplyServiceRequest{Document: text, DryRun: true})
+		expect.NoError(t, err)
+		expect.Equal(t, "the warning if the service is "+applied.GetOutcome(), slices.Contains(applied.GetWarnings(), warning), want)
+	}
+}
+
+func TestARepeatedRestartHappensOnceAndNamesItsAuthorUntilTheNextUpdate(t *testing.T) {
+	c, document, _ := servingWithSecrets(t)
+	req := &sluicev1.RestartServiceRequest{Name: "chat", RequestId: string(state.NewRequestID(c.Wall(), "restart"))}
+	for range 2 {
+		m, err := c.op.RestartService(c.lea, req)
+		expect.NoError(t, err)
+		expect.Equal(t, "revision and author", fmt.Sprint(m.GetService().GetRevision(), " ", m.GetService().GetRestartedBy()), "2 lea")
+	}
+	m, err := c.op.ApplyService(c.rita, &sluicev1.ApplyServiceRequest{Document: strings.Replace(document, "v1", "v2", 1)})
+	expect.NoError(t, err)
+	expect.Equal(t, "the author after an update", m.GetService().GetRestartedBy(), "")
+}
+
+func TestOnlyThoseWhoControlAServiceChangeOrRestartIt(t *testing.T) {
+	c, document, _ := servingWithSecrets(t)
+	c.apply("{kind: RoleBinding, name: ron, role: submitter, subjects: [ron], scope: {tenant: red}}")
+	ron := as(t, "ron", identity.Submitter)
+	c.want("a colleague's restart", workload.Denied)(c.op.RestartService(ron, &sluicev1.RestartServiceRequest{Name: "chat", DryRun: true}))
+	_, err := c.op.ApplyService(ron, &sluicev1.ApplyServiceRequest{Document: document, DryRun: true})
+	wantParts(t, refusal(err), "ron may not change it")
+	for who, want := range map[context.Context]bool{c.rita: true, ron: false} {
+		expect.Equal(t, "may change", c.op.(*operator).service(rights(who, c.View()), c.View(), c.View().Services["red/chat"]).GetMayChange(), want)
+	}
 }

@@ -12,8 +12,12 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/model/targetspec"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -170,4 +174,22 @@ func TestAPlanSaysWhatAPriceFileLacks(t *testing.T) {
 			t.Errorf("%q, %v; want %q", m.GetNotes(), err, want)
 		}
 	}
+}
+
+func TestATargetsStatusNamesItsTotalItsMiscountsAndItsDocumentsTerms(t *testing.T) {
+	f, _ := working(t)
+	f.must(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
+	f.apply("{kind: Target, name: t, use: mining, measure: devices, scope: {site: hall-1}, min: 10%}")
+	standing := planner.Target{Name: "t", Of: targetspec.Total{Kind: config.TotalGPUs}, IgnoredMiners: 3, HostedInTotal: 2}
+	got := targetStatuses([]planner.Target{standing}, f.View().Policy)[0]
+	expect.Equal(t, "status", []any{got.Total, got.TotalText, got.IgnoredMiners, got.HostedInTotal, got.Measure, got.Of},
+		[]any{"gpus", standing.Of.InWords(), int64(3), int64(2), "devices", "owned"})
+}
+
+func TestADateNamesItsStepAndWhatIsPossibleOfAMissedOne(t *testing.T) {
+	f, _ := working(t)
+	missed := planner.Target{Name: "t", Actual: 250_000, Limits: []string{planner.LimitJobs}}
+	got := targetDates([]preview.TargetDate{{Target: missed, Step: true, MinBefore: 100_000}}, f.View().Policy)[0]
+	expect.Equal(t, "step", []any{got.Step, got.MinBeforePpm}, []any{true, int64(100_000)})
+	wantParts(t, got.Text, " Only "+share(250_000)+" is possible now. ")
 }

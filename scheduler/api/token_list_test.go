@@ -1,6 +1,8 @@
 package api
 
 import (
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -27,4 +29,20 @@ func TestOnlyTheCallersOwnTokenIsCurrent(t *testing.T) {
 	ctx := identity.WithCaller(t.Context(), identity.Caller{Name: "ada", TokenID: "ada-2"})
 	current := op.(*operator).tokens(ctx, f.View(), (*sluicev1.Token).GetCurrent)
 	expect.Equal(t, "how many, and which", []any{len(current), current[0].GetId()}, []any{1, "ada-2"})
+}
+
+func TestTheListHasEveryPersonsTokenAndOnlyTheGoodOnesOfMachines(t *testing.T) {
+	f, op := withUsers(t)
+	f.apply("{kind: RoleBinding, name: eve, role: operator, subjects: [eve]}")
+	f.must(state.Command{Bearer: &state.BearerIssued{ID: "tab", Name: "kim", User: "kim", Browser: "Firefox"}})
+	f.must(state.Command{Token: &state.TokenIssued{ID: "join", Role: "node", Expires: f.Wall().Add(time.Hour)}})
+	f.must(state.Command{Token: &state.TokenIssued{ID: "expired-join", Role: "node", Expires: 1}})
+	m, err := op.ListTokens(as(t, "ada", identity.Admin), &sluicev1.ListTokensRequest{})
+	expect.NoError(t, err)
+	byID := map[string]*sluicev1.Token{}
+	for _, token := range m.GetTokens() {
+		byID[token.GetId()] = token
+	}
+	expect.Equal(t, "tokens", slices.Sorted(maps.Keys(byID)), []string{"ada-1", "ada-2", "bob-1", "eve-1", "join", "kim-1", "old-1", "tab"})
+	expect.Equal(t, "a browser, and the roles of a login", []any{byID["tab"].GetBrowser(), byID["eve-1"].GetRoles()}, []any{"Firefox", []string{"operator", "submitter", "viewer"}})
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -111,4 +112,19 @@ func TestARepeatedRevocationGetsItsFirstAnswerAlsoBeforeTheRaise(t *testing.T) {
 		expect.NoError(t, err)
 	}
 	expect.Equal(t, "tokens", slices.Collect(maps.Keys(f.View().Bearers)), []string{"ada-1"})
+}
+
+func TestAnIDRevokesOneTokenAndANameEachOfItsSpellings(t *testing.T) {
+	f := newFake(t)
+	f.must(state.Command{Token: &state.TokenIssued{ID: "join", Role: "node"}})
+	for i, name := range []string{"kim@lab.example", "Kim@lab.example", "KIM@lab.example", "Kim@lab.example"} {
+		f.must(state.Command{Bearer: &state.BearerIssued{ID: fmt.Sprint("kim-", i), Name: name, Roles: []string{"submitter"}}})
+	}
+	for name, want := range map[string][]state.TokensRevoked{
+		"kim-1":           {{ID: "kim-1"}},
+		"join":            {{ID: "join"}},
+		"kim@lab.example": {{Person: "KIM@lab.example"}, {Person: "Kim@lab.example"}, {Person: "kim@lab.example"}},
+	} {
+		expect.Equal(t, name, revocations(f.View(), name), want)
+	}
 }

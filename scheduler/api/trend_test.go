@@ -1,13 +1,18 @@
 package api
 
 import (
+	"context"
 	"encoding/json"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/uptime"
+	"github.com/sluice-project/sluice/scheduler/store/books/past"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -62,4 +67,77 @@ func TestANodesTrendHasItsPointsItsGapsAndOnRequestItsEvents(t *testing.T) {
 		_, err := op.GetTrend(ann, req)
 		expect.Equal(t, req.String(), kindOf(err), workload.NotFound)
 	}
+}
+
+func TestACustomerSeesOneDayOfItsMachineAndNoEventsOrGaps(t *testing.T) {
+	f, op, pass := recording(t)
+	f.must(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
+	f.setUsers("acme.1")
+	f.apply(`{kind: Tenant, name: acme, machines: [{macs: ["02:00:00:00:00:00"]}]}`)
+	store, err := past.In(t.Context(), f.power)
+	expect.NoError(t, err)
+	runForAWhile := func() {
+		from, batch := f.now, uptime.Batch{}
+		pass(11)
+		batch.Observe(uptime.OfDevice("hall/0"), uptime.Span{From: from, Until: f.now}, uptime.Values{1})
+		expect.NoError(t, store.AddSeries(t.Context(), batch))
+	}
+	runForAWhile()
+	early := f.now
+	f.advance(30 * time.Hour)
+	runForAWhile()
+	customer := identity.WithCaller(t.Context(), identity.Caller{Name: "cleo", Tenants: []workload.TenantName{"acme"}})
+	for name, c := range map[string]struct {
+		who   context.Context
+		until workload.Instant
+		want  []bool
+	}{
+		"the host":                  {as(t, "ann", identity.Admin), 0, []bool{true, true, true, true}},
+		"the customer":              {customer, 0, []bool{false, true, false, false}},
+		"the customer, in the past": {customer, early, []bool{false, false, false, false}},
+	} {
+		m, err := op.GetTrend(c.who, &sluicev1.GetTrendRequest{Device: "hall/0", FromMs: int64(start), UntilMs: int64(c.until), WithEvents: true})
+		expect.NoError(t, err)
+		isEarly := func(p *sluicev1.TrendPoint) bool { return p.GetAtMs() <= int64(early) }
+		got := []bool{slices.ContainsFunc(m.GetPoints(), isEarly), len(m.GetPoints()) > 0, len(m.GetEvents()) > 0, len(m.GetGaps()) > 0}
+		expect.Equal(t, name+": early points, any points, events and gaps", got, c.want)
+	}
+}
+
+func TestATimelineMarksWhatLastsAndSaysIfItIsCut(t *testing.T) {
+	f, _, _ := recording(t)
+	store, err := past.In(t.Context(), f.power)
+	expect.NoError(t, err)
+	end := start.Add(time.Hour)
+	q := pastQuery{store: store, span: uptime.Span{From: start, Until: end}, openAt: end}
+	timeline := func(gaps ...uptime.Span) *sluicev1.Trend {
+		m := &sluicev1.Trend{}
+		expect.NoError(t, addTimeline(t.Context(), m, q, past.Machine{Node: "n01"}, gaps))
+		return m
+	}
+	add := func(kind uptime.EntryKind, title string, until workload.Instant) {
+		entry := uptime.Entry{Span: uptime.Span{From: start + 1, Until: until}, Kind: kind, Key: title, Title: title, Node: "n01", Count: 1}
+		expect.NoError(t, store.AddEntries(t.Context(), []uptime.Entry{entry}))
+	}
+	add(uptime.EntryIncident, "lasts", end)
+	add(uptime.EntryIncident, "ended", end-1)
+	add("order", "order", end)
+	open := map[string]bool{}
+	for _, e := range timeline(uptime.Span{From: start, Until: end}).GetEvents() {
+		open[e.GetTitle()] = e.GetOpen()
+	}
+	expect.Equal(t, "open", open, map[string]bool{"lasts": true, "ended": false, "order": false, "No data": true})
+	for lines, want := range map[int]bool{maxTrendEvents: false, maxTrendEvents + 1: true} {
+		m := timeline(make([]uptime.Span, lines-3)...)
+		expect.Equal(t, fmt.Sprint("events and more of ", lines), []any{len(m.GetEvents()), m.GetMoreEvents()}, []any{maxTrendEvents, want})
+	}
+}
+
+func TestAPlaceHasAGapOnlyWhereEveryServerWithPointsHasOne(t *testing.T) {
+	gap := func(from, until int64) []*sluicev1.TrendGap {
+		return []*sluicev1.TrendGap{{FromMs: from * workload.HourMillis, UntilMs: until * workload.HourMillis}}
+	}
+	points := []*sluicev1.PlacePoint{{}}
+	got := mergeTrends([]*sluicev1.PlaceTrend{{Points: points, Gaps: gap(1, 5)}, {Points: points, Gaps: gap(3, 9)}, {}})
+	wantMessage(t, "gaps", &sluicev1.PlaceTrend{Gaps: got.GetGaps()}, &sluicev1.PlaceTrend{Gaps: gap(3, 5)})
 }

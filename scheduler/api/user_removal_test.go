@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -112,5 +113,66 @@ func TestAServiceOfARemovedUserWarnsUntilItsJobChanges(t *testing.T) {
 		m, err := c.op.ApplyService(c.lea, &sluicev1.ApplyServiceRequest{Document: text, DryRun: true})
 		expect.NoError(t, err)
 		expect.Equal(t, text, strings.Contains(strings.Join(m.GetWarnings(), "\n"), "run as rita, who was removed"), want)
+	}
+}
+
+func TestARemovalNeedsAFinalizedClusterAndAnAdminWhoStaysOne(t *testing.T) {
+	_, op := working(t)
+	_, err := op.RemoveUser(as(t, "ada", identity.Admin), &sluicev1.RemoveUserRequest{Name: "alice", DryRun: true})
+	wantParts(t, refusal(err), "needs cluster version")
+
+	c, ada := withLeaver(t)
+	_, err = c.op.RemoveUser(c.olga, &sluicev1.RemoveUserRequest{Name: "rita", DryRun: true})
+	wantParts(t, refusal(err), "requires the role admin")
+	_, err = c.op.RemoveUser(ada, &sluicev1.RemoveUserRequest{Name: "rita", DryRun: true, Comment: strings.Repeat("x", maxNote)})
+	expect.NoError(t, err)
+}
+
+func TestAnHeirsTenantsAreThoseOfAllTheirTokens(t *testing.T) {
+	f, _ := withUsers(t)
+	f.apply("{kind: Tenant, name: art}")
+	for i, tenant := range []workload.TenantName{"research", "art", "research"} {
+		f.must(state.Command{Bearer: &state.BearerIssued{ID: fmt.Sprint("zoe-", i), Name: "zoe", User: map[bool]workload.UserID{true: "zoe"}[i > 0],
+			Roles: []string{"submitter"}, Tenant: tenant}})
+	}
+	zoe, _ := f.View().User("zoe")
+	zoe.Source = state.SourceSignOn
+	zoe.Tenants = []workload.TenantName{"former"}
+	expect.Equal(t, "tenants", tenantsOfHeir(f.View(), zoe), []workload.TenantName{"art", "research"})
+}
+
+func TestARemovalMakesItsOwnProposalBesideAnother(t *testing.T) {
+	c, ada := withLeaver(t)
+	c.apply("{kind: Cluster, name: default, bindings: required, secondApprover: [Tenant]}")
+	other, err := c.op.ApplyPolicy(ada, &sluicev1.ApplyPolicyRequest{Document: "{kind: Tenant, name: green}"})
+	expect.NoError(t, err)
+	m, err := c.op.RemoveUser(ada, &sluicev1.RemoveUserRequest{Name: "rita"})
+	expect.NoError(t, err)
+	expect.Equal(t, "ada's proposals", userNamed(t, c.op, "ada").GetProposals(), []string{other.GetProposal().GetId(), m.GetProposal()})
+}
+
+func TestOnlyARemovedAuthorGetsAWarning(t *testing.T) {
+	c, _ := withLeaver(t)
+	svc := c.View().Services["red/chat"]
+	expect.Equal(t, "an active author", warnOfRemovedAuthor(c.View(), svc), nil)
+	expect.Equal(t, "an author without a record", warnOfRemovedAuthor(state.New(), svc), nil)
+}
+
+// The first bob may submit in every tenant, and the second in research.
+func TestAnHeirIsTheOnlyNamesakeWhoSharesATenant(t *testing.T) {
+	f, _ := withTwoBobs(t)
+	for name, c := range map[string]struct {
+		leaver   string
+		services []string
+		want     string
+	}{
+		"a namesake of the leaver":    {"bob", []string{"research/chat"}, "bob~2 [research/chat]"},
+		"one who could take over":     {"kim", []string{"default/chat"}, "bob [default/chat]"},
+		"two who could":               {"kim", []string{"research/chat"}, "several users named bob could take over > choose a colleague with another name"},
+		"a leaver who leaves nothing": {"kim", nil, " []"},
+	} {
+		removed := state.UserRemoved{User: workload.UserID(c.leaver)}
+		gets, err := chooseHeir(f.View(), "bob", &sluicev1.UserDetails{User: &sluicev1.User{Name: c.leaver}, Services: c.services}, &removed)
+		expect.Equal(t, name, cmp.Or(refusal(err), fmt.Sprint(removed.Heir, " ", gets)), c.want)
 	}
 }

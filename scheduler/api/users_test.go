@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -10,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // withUsers has the admin ada, who has invited bob, eve and, long ago, old. The operator olga has invited kim.
@@ -124,4 +126,33 @@ func BenchmarkListUsers(b *testing.B) {
 			}
 		})
 	}
+}
+
+func TestTheListOfUsersHasEachOnesLoginsRolesAndNamesakes(t *testing.T) {
+	f, op := withUsers(t)
+	f.must(state.Command{Bearer: &state.BearerIssued{ID: "bob-2", Name: "bob", Roles: []string{"viewer"}, Tenant: "research", NewUser: true}})
+	m, err := op.ListUsers(as(t, "ada", identity.Admin), &sluicev1.ListUsersRequest{})
+	expect.NoError(t, err)
+	got := map[string]string{}
+	for _, u := range m.GetUsers() {
+		got[u.GetId()] = fmt.Sprint(u.GetLogins(), " ", u.GetRoles(), " ", u.GetSharesName())
+	}
+	expect.Equal(t, "logins, roles and a shared name", got, map[string]string{"ada": "2 [admin] false", "bob": "1 [submitter] true",
+		"bob~2": "1 [viewer] true", "eve": "1 [] false", "kim": "1 [submitter] false", "old": "0 [] false"})
+}
+
+func TestAnUnclearNameGetsTheChoicesAsAHint(t *testing.T) {
+	f, op := withTwoBobs(t)
+	f.apply("{kind: RoleBinding, name: team, role: user, subjects: ['" + workload.GroupPrefix + "lab']}")
+	ada := as(t, "ada", identity.Admin)
+	hint := func(name string) string {
+		_, err := op.GetUser(ada, &sluicev1.GetUserRequest{Name: name})
+		return refusal(err)
+	}
+	wantParts(t, hint("bob"), "--id bob (", "--id 'bob~2' (research)")
+	wantParts(t, hint(workload.GroupPrefix+"lab"), "there is no user")
+	expect.Equal(t, "a typo suggests kim", strings.Contains(hint("kiim"), "kim"), true)
+	_, err := op.RemoveUser(ada, &sluicev1.RemoveUserRequest{Name: "kim"})
+	expect.NoError(t, err)
+	expect.Equal(t, "it does so after the removal", strings.Contains(hint("kiim"), "kim"), false)
 }

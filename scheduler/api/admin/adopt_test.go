@@ -20,6 +20,7 @@ func TestAnAdoptionTakesOnlyWaitingMachinesAndNoneIfOneHidesItsOwner(t *testing.
 		"rig/0-1": "[rig/0] <nil>",
 		"rig/1":   "[] no such machine awaits its adoption, so nothing was changed",
 		"rig/0-2": "[] rig/2 refuses the login that would show its MAC, so it may be a customer's; nothing was adopted",
+		"rig/2":   "[] rig/2 refuses the login that would show its MAC, so it may be a customer's; nothing was adopted",
 		"rig/3":   "[] there is no device rig/3",
 	} {
 		ids, err := awaitingAdoption(v, []string{names})
