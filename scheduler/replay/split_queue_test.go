@@ -44,3 +44,35 @@ func TestBackfillLooksOnlyAtTheHeadOfTheQueue(t *testing.T) {
 		expect.Equal(t, fmt.Sprint("behind ", waiting, " jobs"), jobWork(jobs, []int{2}, 10*hour), []groupWork{{workload.Money(gpuHours), 300 * gpuHours}})
 	}
 }
+
+// Each of two groups has four GPUs, and they run for ten hours. A GPU-hour earns 1.
+func TestAHoldOfTheBatchQueueKeepsOnlyTheGPUsThatItNeeds(t *testing.T) {
+	const hour = workload.HourMillis
+	on := func(group, gpus int, hours, limitHours int64) batchJob {
+		return batchJob{gpus: gpus, workMillis: hours * hour, limitMillis: limitHours * hour, placements: []placement{{group: group, speed: workload.One, margin: 1}}}
+	}
+	at := func(hours workload.Instant, j batchJob) batchJob {
+		j.at = hours * hour
+		return j
+	}
+	for name, c := range map[string]struct {
+		jobs []batchJob
+		want [2]workload.Money
+	}{
+		"a job counts from its arrival":      {[]batchJob{on(0, 1, 1, 1), at(6, on(1, 1, 20, 20))}, [2]workload.Money{1, 4}},
+		"another group stays open":           {[]batchJob{on(0, 3, 5, 5), on(0, 4, 20, 20), on(1, 1, 20, 20)}, [2]workload.Money{15 + 20, 10}},
+		"one spare GPU serves one job":       {[]batchJob{on(0, 2, 5, 5), on(0, 3, 20, 20), on(0, 1, 20, 20), on(0, 1, 20, 20)}, [2]workload.Money{10 + 15 + 10, 0}},
+		"a job that ends at the start waits": {[]batchJob{on(0, 3, 5, 5), on(0, 4, 20, 20), on(0, 1, 5, 5)}, [2]workload.Money{15 + 20, 0}},
+		"an end in another group is no start": {
+			[]batchJob{on(1, 1, 1, 1), on(0, 3, 5, 5), on(0, 4, 20, 20), on(0, 1, 20, 20)}, [2]workload.Money{15 + 20, 1}},
+		"the start needs all of its GPUs": {
+			[]batchJob{on(0, 1, 1, 1), on(0, 2, 5, 5), on(0, 4, 20, 20), on(0, 1, 3, 3)}, [2]workload.Money{1 + 10 + 20 + 3, 0}},
+		"limits, not ends, set the start": {
+			[]batchJob{on(0, 1, 1, 9), on(0, 2, 2, 2), on(0, 3, 20, 20), on(0, 1, 4, 4)}, [2]workload.Money{1 + 4 + 24 + 4, 0}},
+		"an ended job frees nothing again": {
+			[]batchJob{on(0, 4, 1, 1), at(2, on(0, 3, 3, 3)), at(2, on(0, 4, 20, 20)), at(2, on(0, 1, 2, 2))}, [2]workload.Money{4 + 9 + 20 + 2, 0}},
+	} {
+		work := jobWork(c.jobs, []int{4, 4}, 10*hour)
+		expect.Equal(t, name, [2]workload.Money{work[0].margin, work[1].margin}, c.want)
+	}
+}

@@ -19,3 +19,17 @@ func TestAQuotaGoesToTheMinersThatEarnMostByTheirEnergy(t *testing.T) {
 		expect.Equal(t, "what is left", left, map[workload.SiteName]int64{"north": max(quota-2000, 0)})
 	}
 }
+
+// Four GPUs idle at 30 W for one day.
+func TestTheIdleDrawComesOutOfAQuotaFirst(t *testing.T) {
+	for quota, want := range map[string]int64{"10kWh": 10_000 - 4*30*24, "1kWh": 0} {
+		site := "{kind: Site, name: north, zone: UTC, tariff: flat, power: {cooling: {pue: 1.0}}, energyQuota: {amount: " + quota + ", per: day}}"
+		s := gpuHall(t, []cards{{model: "both", count: 4, speed: 1, usdPerDay: 4.8}}, 1, site)
+		expect.Equal(t, "what is left of "+quota, s.spareEnergy(), map[workload.SiteName]int64{"north": want})
+	}
+}
+
+func TestWorkThatDrawsNothingAboveIdleKeepsItsMarginUnderAQuota(t *testing.T) {
+	left := map[workload.SiteName]int64{"north": 0}
+	expect.Equal(t, "margin", spendQuota(left, "north", groupWork{margin: 7}), 7)
+}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
@@ -197,4 +198,56 @@ func TestTheSearchPlaysBothExtremesFirstOnlyUnderAQuota(t *testing.T) {
 		}
 		expect.Equal(t, fmt.Sprint("mining GPUs, with a quota: ", quota), got, want)
 	}
+}
+
+// searchAmong has a model for each width, with so many GPUs. Each mines for 100, and a job that pays 1,000 for each GPU needs
+// three of every model.
+func searchAmong(widths ...int) *SplitSearch {
+	s := &SplitSearch{estimator: &splitEstimator{until: workload.HourMillis}, byCounts: map[string]*splitCandidate{}}
+	for i, gpus := range widths {
+		group := gpuGroup{sample: &state.Device{}, mining: groupWork{margin: 100}, mines: true, runsJobs: true}
+		for slot := range gpus {
+			group.gpus = append(group.gpus, workload.NewDeviceID(workload.NodeID(fmt.Sprint("n", i)), slot))
+		}
+		s.estimator.groups = append(s.estimator.groups, group)
+		s.estimator.jobs = append(s.estimator.jobs, batchJob{gpus: 3, placements: []placement{{group: i, speed: workload.One, margin: 1000}}})
+		s.models = append(s.models, dualUseModel{groups: []int{i}, gpus: gpus})
+	}
+	return s
+}
+
+func TestAClimbFindsTheBestSplitFromEitherExtreme(t *testing.T) {
+	for _, from := range [][]int{{0, 0}, {40, 25}} {
+		s := searchAmong(40, 25)
+		expect.NoError(t, s.climb(s.candidate(from), uninterrupted))
+		expect.Equal(t, fmt.Sprint("the mining GPUs from ", from), s.ranked()[0].counts, []int{40 - 3, 25 - 3})
+	}
+}
+
+func TestASearchAmongManyModelsKeepsToItsBounds(t *testing.T) {
+	s := searchAmong(slices.Repeat([]int{64}, 16)...)
+	plays := 0
+	for range maxSplitPlays {
+		splits, err := s.Next(uninterrupted)
+		expect.NoError(t, err)
+		for _, split := range splits {
+			s.Record(split, 0)
+			plays++
+		}
+	}
+	expect.Equal(t, "plays and estimates", []int{plays, len(s.candidates)}, []int{maxSplitPlays, maxEstimates})
+}
+
+func TestOnlyGPUsThatCanMineAndSuitNoJobAlwaysMine(t *testing.T) {
+	four := make([]workload.DeviceID, 4)
+	s := SplitSearch{estimator: &splitEstimator{groups: []gpuGroup{{gpus: four, mines: true}, {gpus: four, runsJobs: true}, {gpus: four}}}}
+	expect.Equal(t, "mining GPUs by group", s.miningByGroup(nil), []int{4, 0, 0})
+}
+
+func TestAScenesGPUsMineOnlyIfOneHasAWayTo(t *testing.T) {
+	fleet := []cards{{model: "trains", count: 1, speed: 1}, {model: "mines", count: 1, usdPerDay: 4.8}}
+	s := gpuHall(t, fleet, 1)
+	expect.Equal(t, "with a GPU that mines", s.GPUsMine(), true)
+	s.Start.Devices.Ref(fleet[1].id(0)).Kind = workload.ASIC
+	expect.Equal(t, "if that is an ASIC", s.GPUsMine(), false)
 }

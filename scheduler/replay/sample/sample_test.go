@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -111,5 +112,23 @@ func TestJobsKeepTheirShareOfTheGPUs(t *testing.T) {
 		if want := float64(all) * float64(s.Share) / 1e6; math.Abs(float64(got)-want) > 4 {
 			t.Errorf("got %d GPUs, want %.1f within half a node", got, want)
 		}
+	}
+}
+
+func TestADifferenceCountsTheGPUsOfLaterSteps(t *testing.T) {
+	before := policyOf(t, "{kind: Tenant, name: lab}")
+	after := policyOf(t, "{kind: Tenant, name: lab, schedule: [{from: 2031-01-01, guarantee: 3 GPU}]}")
+	expect.Equal(t, "it counts three GPUs", slices.Contains(differenceOf([]*config.Set{before, after}).counts, 3), true)
+}
+
+// A tenth of 15 GPUs is 1.5, so two GPUs stand for them at three quarters of the price.
+func TestASmallGuaranteeKeepsItsShareOfThePay(t *testing.T) {
+	for gpus, want := range map[int]int64{2: 750_000, 0: 1_000_000} {
+		tenant := func(gpus int) *config.Tenant {
+			return &config.Tenant{Guarantee: gpus, Prices: []config.TenantPrices{{}, {Guaranteed: &config.Amount{Micro: 1_000_000}}}}
+		}
+		small := tenant(gpus)
+		(&Sample{Share: workload.One / 10}).keepGuaranteedPay(small, tenant(15))
+		expect.Equal(t, fmt.Sprint("the price of ", gpus, " GPUs"), small.Prices[1].Guaranteed.Micro, want)
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/replay/conversion"
 	"github.com/sluice-project/sluice/test/expect"
@@ -198,4 +200,15 @@ func TestHostedMachinesRunAsInTheirHall(t *testing.T) {
 			within1Percent(t, fmt.Sprint(name, ", an hour of ", strategy), out.Hours[5].Earned.Hosting(), c.machines*3.5*0.075)
 		}
 	}
+}
+
+func TestACustomerWhoseMachinesComeWithALaterStepGetsAPoolAndNoWarning(t *testing.T) {
+	in, _ := host(t, flatTariff,
+		"{kind: Tenant, name: acme, prices: [{energy: 0.08 USD/kWh}], schedule: [{from: 2027-01-02, machines: [{site: main, hall: b}]}]}")
+	in.To = "2027-01-03"
+	s, err := Load(in)
+	expect.NoError(t, err)
+	isAcmes := func(d config.Document) bool { return d.Pool.Scope != nil && d.Pool.Scope.Tenant == "acme" }
+	expect.Equal(t, "it has a pool", slices.ContainsFunc(slices.Collect(s.Policy.OfKind(config.KindPool)), isAcmes), true)
+	expect.Equal(t, "a warning", strings.Contains(strings.Join(s.Notes, "\n"), "owns no device"), false)
 }

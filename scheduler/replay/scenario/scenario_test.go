@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/store/history"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -174,4 +175,12 @@ func FuzzTables(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestATargetOfThePolicyFileGetsTheTotalThatAClusterWouldWrite(t *testing.T) {
+	in, _ := host(t, flatTariff, "{kind: Target, name: t, use: mining, measure: devices, min: 50%}")
+	s, err := Load(in)
+	expect.NoError(t, err)
+	d, _ := s.Policy.Get(config.Key{Kind: config.KindTarget, Name: "t"})
+	expect.Equal(t, "total", d.Target.Total, config.TotalMiners)
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
@@ -77,5 +78,27 @@ func TestABadServiceIsRefused(t *testing.T) {
 		if _, err := Load(in); err == nil || workload.KindOf(err) != workload.Invalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want invalid input with %q", err, want)
 		}
+	}
+}
+
+func TestMemoryIsAssumedOnlyForTheGPUsThatTheServiceMayUse(t *testing.T) {
+	for name, c := range map[string]struct {
+		gang   workload.Gang
+		memory []int64
+		note   string
+	}{
+		"any model":         {workload.Gang{Memory: 24}, []int64{24, 24, 24, 8, 0}, "a, b"},
+		"one model":         {workload.Gang{Memory: 24, Models: []workload.ModelName{"a"}}, []int64{0, 24, 0, 8, 0}, "a"},
+		"no need of memory": {workload.Gang{}, []int64{0, 0, 0, 8, 0}, ""},
+	} {
+		l := loader{nodes: []state.NodeRegistered{{Devices: []workload.Device{{Kind: workload.GPU, Model: "b"}, {Kind: workload.GPU, Model: "a"},
+			{Kind: workload.GPU, Model: "b"}, {Kind: workload.GPU, Model: "known", Memory: 8}, {Kind: workload.ASIC, Model: "s21"}}}}}
+		l.assumeMemory(&c.gang)
+		var memory []int64
+		for _, d := range l.nodes[0].Devices {
+			memory = append(memory, d.Memory)
+		}
+		models, _, _ := strings.Cut(strings.Join(l.notes, ""), ": assuming")
+		expect.Equal(t, name, []any{memory, models}, []any{c.memory, c.note})
 	}
 }
