@@ -44,5 +44,6 @@ func TestTheListHasEveryPersonsTokenAndOnlyTheGoodOnesOfMachines(t *testing.T) {
 		byID[token.GetId()] = token
 	}
 	expect.Equal(t, "tokens", slices.Sorted(maps.Keys(byID)), []string{"ada-1", "ada-2", "bob-1", "eve-1", "join", "kim-1", "old-1", "tab"})
-	expect.Equal(t, "a browser, and the roles of a login", []any{byID["tab"].GetBrowser(), byID["eve-1"].GetRoles()}, []any{"Firefox", []string{"operator", "submitter", "viewer"}})
+	expect.Equal(t, "a browser", byID["tab"].GetBrowser(), "Firefox")
+	expect.Equal(t, "the roles of a login", byID["eve-1"].GetRoles(), []string{"operator", "submitter", "viewer"})
 }
