@@ -49,7 +49,8 @@ func TestBackfillLooksOnlyAtTheHeadOfTheQueue(t *testing.T) {
 func TestAHoldOfTheBatchQueueKeepsOnlyTheGPUsThatItNeeds(t *testing.T) {
 	const hour = workload.HourMillis
 	on := func(group, gpus int, hours, limitHours int64) batchJob {
-		return batchJob{gpus: gpus, workMillis: hours * hour, limitMillis: limitHours * hour, placements: []placement{{group: group, speed: workload.One, margin: 1}}}
+		placements := []placement{{group: group, speed: workload.One, margin: 1}}
+		return batchJob{gpus: gpus, workMillis: hours * hour, limitMillis: limitHours * hour, placements: placements}
 	}
 	at := func(hours workload.Instant, j batchJob) batchJob {
 		j.at = hours * hour
@@ -59,9 +60,10 @@ func TestAHoldOfTheBatchQueueKeepsOnlyTheGPUsThatItNeeds(t *testing.T) {
 		jobs []batchJob
 		want [2]workload.Money
 	}{
-		"a job counts from its arrival":      {[]batchJob{on(0, 1, 1, 1), at(6, on(1, 1, 20, 20))}, [2]workload.Money{1, 4}},
-		"another group stays open":           {[]batchJob{on(0, 3, 5, 5), on(0, 4, 20, 20), on(1, 1, 20, 20)}, [2]workload.Money{15 + 20, 10}},
-		"one spare GPU serves one job":       {[]batchJob{on(0, 2, 5, 5), on(0, 3, 20, 20), on(0, 1, 20, 20), on(0, 1, 20, 20)}, [2]workload.Money{10 + 15 + 10, 0}},
+		"a job counts from its arrival": {[]batchJob{on(0, 1, 1, 1), at(6, on(1, 1, 20, 20))}, [2]workload.Money{1, 4}},
+		"another group stays open":      {[]batchJob{on(0, 3, 5, 5), on(0, 4, 20, 20), on(1, 1, 20, 20)}, [2]workload.Money{15 + 20, 10}},
+		"one spare GPU serves one job": {
+			[]batchJob{on(0, 2, 5, 5), on(0, 3, 20, 20), on(0, 1, 20, 20), on(0, 1, 20, 20)}, [2]workload.Money{10 + 15 + 10, 0}},
 		"a job that ends at the start waits": {[]batchJob{on(0, 3, 5, 5), on(0, 4, 20, 20), on(0, 1, 5, 5)}, [2]workload.Money{15 + 20, 0}},
 		"an end in another group is no start": {
 			[]batchJob{on(1, 1, 1, 1), on(0, 3, 5, 5), on(0, 4, 20, 20), on(0, 1, 20, 20)}, [2]workload.Money{15 + 20, 1}},

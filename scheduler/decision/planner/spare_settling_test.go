@@ -14,15 +14,18 @@ func TestOnlyARecentStopOfAStandaloneMinerForACapMayYetBeRefused(t *testing.T) {
 		edit              func(*state.Device)
 		unsure, forMargin bool
 	}{
-		"a stop with a margin":    {func(*state.Device) {}, true, true},
-		"a stop without one":      {func(d *state.Device) { d.Reason.Figures = nil }, true, false},
-		"a settled stop":          {func(d *state.Device) { d.AssignedAt = start - settleTime }, false, true},
-		"a stop for a price":      {func(d *state.Device) { d.Reason.Code = workload.CodePrice }, false, false},
-		"a miner that disobeys":   {func(d *state.Device) { d.Defies.Cause = workload.NoAnswer }, true, false},
-		"one with another reason": {func(d *state.Device) { d.Defies.Cause = workload.NoAnswer; d.Reason.Code = workload.CodeUnhealthy }, true, false},
-		"a GPU":                   {func(d *state.Device) { d.Driver = "nvml" }, false, true},
-		"one that has not mined":  {func(d *state.Device) { d.Left = "" }, false, true},
-		"one that mines again":    {func(d *state.Device) { d.Assigned.Kind = workload.Mining }, false, false},
+		"a stop with a margin":  {func(*state.Device) {}, true, true},
+		"a stop without one":    {func(d *state.Device) { d.Reason.Figures = nil }, true, false},
+		"a settled stop":        {func(d *state.Device) { d.AssignedAt = start - settleTime }, false, true},
+		"a stop for a price":    {func(d *state.Device) { d.Reason.Code = workload.CodePrice }, false, false},
+		"a miner that disobeys": {func(d *state.Device) { d.Defies.Cause = workload.NoAnswer }, true, false},
+		"one with another reason": {func(d *state.Device) {
+			d.Defies.Cause = workload.NoAnswer
+			d.Reason.Code = workload.CodeUnhealthy
+		}, true, false},
+		"a GPU":                  {func(d *state.Device) { d.Driver = "nvml" }, false, true},
+		"one that has not mined": {func(d *state.Device) { d.Left = "" }, false, true},
+		"one that mines again":   {func(d *state.Device) { d.Assigned.Kind = workload.Mining }, false, false},
 	} {
 		d := state.Device{Assigned: workload.Use{Kind: workload.Parked}, AssignedAt: start, Left: "BTC", Reason: margin}
 		d.Driver = workload.DriverNetMiner

@@ -19,11 +19,14 @@ func TestAVictimWaitsOnlyForARivalThatRetriesSoonAndNeedsItsGPU(t *testing.T) {
 		edit func(*world, *state.Job)
 		want workload.Phase
 	}{
-		"the longest back-off":       {backsOff(maxRetryWait), workload.Queued},
-		"a longer one":               {backsOff(maxRetryWait + time.Millisecond), workload.Active},
-		"a start time, no failure":   {func(_ *world, j *state.Job) { j.Failures = 0 }, workload.Active},
-		"an equal bid":               {func(_ *world, j *state.Job) { j.Spec.Value.Bid = 1e6 }, workload.Active},
-		"an equal bid, guaranteed":   {func(_ *world, j *state.Job) { j.Spec.Value.Bid = 1e6; j.Spec.Tenant = "lab" }, workload.Queued},
+		"the longest back-off":     {backsOff(maxRetryWait), workload.Queued},
+		"a longer one":             {backsOff(maxRetryWait + time.Millisecond), workload.Active},
+		"a start time, no failure": {func(_ *world, j *state.Job) { j.Failures = 0 }, workload.Active},
+		"an equal bid":             {func(_ *world, j *state.Job) { j.Spec.Value.Bid = 1e6 }, workload.Active},
+		"an equal bid, guaranteed": {func(_ *world, j *state.Job) {
+			j.Spec.Value.Bid = 1e6
+			j.Spec.Tenant = "lab"
+		}, workload.Queued},
 		"a rival for another model":  {func(_ *world, j *state.Job) { j.Spec.Gang.Models = []workload.ModelName{"g2"} }, workload.Active},
 		"a rival that is too wide":   {func(_ *world, j *state.Job) { j.Spec.Gang.GPUs = 2 }, workload.Active},
 		"a guarantee for the victim": {func(w *world, _ *state.Job) { w.set(tenant("default", 1, 9)) }, workload.Active},
@@ -53,11 +56,17 @@ func TestAVictimWaitsOnlyForAStoppingRivalThatWillReturn(t *testing.T) {
 		edit func(*state.Job, *state.Attempt)
 		want bool
 	}{
-		"preempted":            {func(_ *state.Job, a *state.Attempt) { a.Preempted = true }, true},
-		"a rank has failed":    {func(_ *state.Job, a *state.Attempt) { a.Code = 1 }, true},
-		"stopped for good":     {func(*state.Job, *state.Attempt) {}, false},
-		"preempted, then held": {func(j *state.Job, a *state.Attempt) { a.Preempted = true; j.Held = true }, false},
-		"a replica has failed": {func(j *state.Job, a *state.Attempt) { a.Code = 1; j.Spec.Replica = &workload.Replica{Service: "chat"} }, false},
+		"preempted":         {func(_ *state.Job, a *state.Attempt) { a.Preempted = true }, true},
+		"a rank has failed": {func(_ *state.Job, a *state.Attempt) { a.Code = 1 }, true},
+		"stopped for good":  {func(*state.Job, *state.Attempt) {}, false},
+		"preempted, then held": {func(j *state.Job, a *state.Attempt) {
+			a.Preempted = true
+			j.Held = true
+		}, false},
+		"a replica has failed": {func(j *state.Job, a *state.Attempt) {
+			a.Code = 1
+			j.Spec.Replica = &workload.Replica{Service: "chat"}
+		}, false},
 	} {
 		w := worldOfG1(t, 2)
 		cheap := w.startNow(1, "1", savesOften)

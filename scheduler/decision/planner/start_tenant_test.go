@@ -27,8 +27,8 @@ func TestAJobBeyondAScheduledQuotaLearnsWhatIsInUseAndWhenItFits(t *testing.T) {
 		day := func(n int) config.Date {
 			return config.DateOf(start.Add(time.Duration(n)*24*time.Hour), w.s.Policy.Zone())
 		}
-		w.set(fmt.Sprintf("{kind: Tenant, name: lab, schedule: [{borrow: 3 GPU}, {from: %s, borrow: %d GPU}, {from: %s, borrow: 3 GPU}, {from: %s, borrow: 4 GPU}]}",
-			day(2), c.quota, day(5), day(9)))
+		const steps = "{borrow: 3 GPU}, {from: %s, borrow: %d GPU}, {from: %s, borrow: 3 GPU}, {from: %s, borrow: 4 GPU}"
+		w.set(fmt.Sprintf("{kind: Tenant, name: lab, schedule: ["+steps+"]}", day(2), c.quota, day(5), day(9)))
 		w.submitSingles(2, "1", of("lab"))
 		w.run()
 		w.pass(48 * time.Hour)

@@ -14,9 +14,12 @@ func TestARestartingOrFailingReplicaOutranksNoJob(t *testing.T) {
 		edit func(*state.Job)
 		want bool
 	}{
-		"one that restarts in place":     {func(*state.Job) {}, false},
-		"one that a round made wait":     {func(j *state.Job) { j.Reason = workload.Why(workload.CodeCap) }, true},
-		"one that also keeps on failing": {func(j *state.Job) { j.Reason = workload.Why(workload.CodeCap); j.Failures = 5 }, false},
+		"one that restarts in place": {func(*state.Job) {}, false},
+		"one that a round made wait": {func(j *state.Job) { j.Reason = workload.Why(workload.CodeCap) }, true},
+		"one that also keeps on failing": {func(j *state.Job) {
+			j.Reason = workload.Why(workload.CodeCap)
+			j.Failures = 5
+		}, false},
 	} {
 		w, replica := crashedReplica(t, 2, bidOf(2e6))
 		job := w.startNow(1, "1")
