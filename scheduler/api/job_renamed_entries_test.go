@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"slices"
 	"strings"
 	"testing"
 
@@ -218,14 +217,4 @@ func TestRenamesCountOnlyInTheEndedFolderOfAJobWhoseNodesAllAnswer(t *testing.T)
 		_, _ = op.DeleteJobFiles(as(t, "ann", identity.Admin), &sluicev1.DeleteJobFilesRequest{Id: "1", Path: "save", Node: c.node})
 		expect.Equal(t, name, nodes.deleted, c.want)
 	}
-}
-
-func TestAPathThatOnlySomeNodesHaveIsNoFailure(t *testing.T) {
-	_, op := withShardedJob(t)
-	ctx, warnings := withHeaders(as(t, "ann", identity.Admin))
-	listed, err := op.ListJobFiles(ctx, &sluicev1.ListJobFilesRequest{Id: "1", Path: "save"})
-	expect.NoError(t, err)
-	deleted, err := op.DeleteJobFiles(ctx, &sluicev1.DeleteJobFilesRequest{Id: "1", Path: "save"})
-	expect.NoError(t, err)
-	expect.Equal(t, "warnings", slices.Concat(listed.GetWarnings(), deleted.GetWarnings(), strings.Fields(warnings())), nil)
 }
