@@ -25,7 +25,7 @@ func (xb *exchangeBuilder) takePower(m member, choice victimChoice) bool {
 		added, mined := s.money.Watts*int64(s.width), int64(0)
 		for _, i := range choice.devices {
 			if xb.inventory.units[i].class == s.class {
-				added -= xb.View.OrderedWatts(xb.inventory.states[i])
+				added -= xb.inventory.classes[s.class].idle.Watts + xb.wattsAboveIdle(i)
 				mined += xb.yieldingWatts(i)
 			}
 		}

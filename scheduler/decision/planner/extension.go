@@ -12,7 +12,7 @@ import (
 // claimsBase returns as much of a base as claims and ranks need.
 func claimsBase(v *state.View, now, wall workload.Instant) *base {
 	policy := v.EffectiveOf(v.Policy)
-	return &base{View: v, Policy: policy, Now: now, Wall: wall, gate: admission.NewGate(v, policy.Rules)}
+	return &base{View: v, Policy: policy, Now: now, Wall: wall, gate: admission.NewGate(v, policy.Rules), reservesRequests: v.ReservesRequests()}
 }
 
 // Overtaken returns a job that still waits for room, and that would have gone before a running job if that had asked

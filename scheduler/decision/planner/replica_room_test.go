@@ -16,6 +16,7 @@ func TestASuccessorFitsOnItsVictimsNodeOnlyIfTheGPUsThereSuitIt(t *testing.T) {
 		want bool
 	}{
 		"all that is left": {70, func(*world, workload.DeviceID) {}, true},
+		"one GiB more":     {71, func(*world, workload.DeviceID) {}, false},
 		"a failed GPU": {1, func(w *world, id workload.DeviceID) {
 			w.judge(id, sick(workload.Failing))
 		}, false},

@@ -86,9 +86,11 @@ func (r *releases) earliestStart(search gangSearch, group int) ([]int, gangSearc
 			return devices, r.withResourcesAt(search, at), 0
 		}
 	}
-	later := order[until(at):max(until(never-1), until(at))]
-	if n := gallop(len(later), func(n int) bool { return fitAt(r.at[later[n]]) != nil }); n < len(later) {
-		at = r.at[later[n]]
+	// A job on a node's other GPUs may have the memory, so the releases of all groups count.
+	later := slices.DeleteFunc(slices.Clone(r.at), func(release workload.Instant) bool { return release <= at || release >= never })
+	slices.Sort(later)
+	if n := gallop(len(later), func(n int) bool { return fitAt(later[n]) != nil }); n < len(later) {
+		at = later[n]
 		return fitAt(at), r.withResourcesAt(search, at), at
 	}
 	return r.withoutKnownStart(search, group)

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -103,4 +105,27 @@ func TestASearchBesideHoldsSkipsTheHeldNodesThatAreClosedToItsJob(t *testing.T) 
 	search := roomSearch{job: job}.on([]int{0, 1, 2, 3}).beside(holds)
 	got := slices.DeleteFunc([]int{0, 1, 2, 3, 4}, func(node int) bool { return !search.allows(node) })
 	expect.Equal(t, "nodes", got, []int{1, 3})
+}
+
+func TestAHoldWaitsForTheMemoryOfAJobOnAnotherModel(t *testing.T) {
+	w := newWorld(t)
+	w.do(state.Command{Node: &state.NodeRegistered{Node: "n1", Boot: "b1", Instance: "i1", Address: "n1:1", Site: "north", Paces: true,
+		Machine: workload.Machine{Memory: 100 << 30, Processors: 16},
+		Devices: []workload.Device{device("n1", 0, "g1"), device("n1", 1, "g1"), device("n1", 2, "g2")}}})
+	w.startNow(1, "1", gangOfModel("g1"), limit(time.Hour))
+	w.startNow(1, "1", gangOfModel("g2"), memory(60), limit(2*time.Hour))
+	expect.Equal(t, "start", w.holdSummaryOf(w.submit("big", 2, "1", gangOfModel("g1"), memory(70))).at, freeAfterHours(2))
+}
+
+// The gang draws 600 W, and the third GPU 20 W.
+func TestAnExchangeCountsTheIdleDrawOfAParkedGPUOnce(t *testing.T) {
+	w := newWorld(t, northHaving("power: {cap: 620W}"))
+	w.drop(config.KindPool, "kas")
+	w.drop(config.KindPool, "rvn")
+	w.machine("n1", "north", 3)
+	w.startNow(1, "1", memory(70), savesOften)
+	gang := w.submit("gang", 2, "9", memory(70))
+	w.run()
+	w.run()
+	w.wantPhase(workload.Active, gang)
 }
