@@ -149,7 +149,7 @@ func (w *world) checkJob(was, now state.Job, steered bool) {
 	if len(now.Spec.After) > 0 { // A person may have requeued the job that it follows.
 		allowed[workload.Active] = append(allowed[workload.Active], workload.Waiting)
 	}
-	if now.Changes > was.Changes && w.followsOpenJob(now) { // An update checks the dependencies again.
+	if now.Changes > was.Changes && w.followsOpenJob(now) && !w.state.Has(state.FeatureMetDependencies) { // An older update checks the dependencies again.
 		allowed[workload.Queued] = append(allowed[workload.Queued], workload.Waiting)
 	}
 	requeued := was.Phase.Final() && steered

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func TestAnUpdatedJobWaitsForItsRequeuedPredecessor(t *testing.T) {
+func TestAnUpdatedJobStaysQueuedAfterItsPredecessorIsRequeued(t *testing.T) {
 	s := served{scenario: newScenario(t, 1)}
 	m := s.addNode("n1", s.north("cap: 1MW"), "", g1.simulated()).machines[0]
 	s.start()
@@ -30,7 +30,7 @@ func TestAnUpdatedJobWaitsForItsRequeuedPredecessor(t *testing.T) {
 	s.do(state.Command{Steer: &state.JobSteered{Job: first, Requeue: true, Ended: true}})
 	spec.Value.Bid++
 	s.do(state.Command{Changed: &state.JobChanged{Job: second, Spec: spec}})
-	expect.Equal(t, "after the update", s.state.Jobs.At(second).Phase, workload.Waiting)
+	expect.Equal(t, "after the update", s.state.Jobs.At(second).Phase, workload.Queued)
 	finishFirst()
 	expect.Equal(t, "after the second run", s.state.Jobs.At(second).Phase, workload.Queued)
 }

@@ -15,7 +15,6 @@ type untidyCluster struct{ crunlessCluster }
 
 func (untidyCluster) ListPolicies(context.Context, *sluicev1.ListPoliciesRequest) (*sluicev1.ListPoliciesResponse, error) {
 	return &sluicev1.ListPoliciesResponse{Policies: []*sluicev1.Policy{
-		{Kind: "DeviceProfile", Name: "S21", Yaml: "{kind: DeviceProfile, model: S21, measure: true, tuning: [{powerCap: 2800W}]}"},
 		{Kind: "Target", Name: "t", Yaml: "{kind: Target, name: t, use: mining, measure: devices, max: 60%}"},
 	}}, nil
 }
@@ -49,8 +48,7 @@ func (untidyCluster) ListIncidents(context.Context, *sluicev1.ListIncidentsReque
 func TestACheckOfTheFleetReadsEveryList(t *testing.T) {
 	c := Checkup{&sluicev1.Checkup{}}
 	c.CheckFleet(t.Context(), untidyCluster{}, false)
-	expect.Equal(t, "findings", textsOf(c, "profiles", "targets", "secrets", "users", "coins", "policy file"), []string{
-		"profiles: the tuning of DeviceProfile/S21 also applies to customers' machines: 1 machine of acme",
+	expect.Equal(t, "findings", textsOf(c, "targets", "secrets", "users", "coins", "policy file"), []string{
 		"targets: target t names no total, so it will ignore the ASICs once its scope has a GPU",
 		"secrets: the cluster cannot decrypt hf of lab, feed of the policy",
 		"users: removed users are still in the policy: kim",

@@ -95,9 +95,6 @@ func TestAChangedListIsComparedWithItsOwnersMachines(t *testing.T) {
 	} {
 		d := v.Devices.At(id)
 		d.Payees = &state.Payees{Slots: []state.Payee{payee}}
-		n := v.Nodes.At(d.Node)
-		n.Devices = append(n.Devices, id)
-		v.Nodes.Put(n.ID, n)
 		v.Devices.Put(id, d)
 	}
 	for edit, want := range map[string][]string{

@@ -14,9 +14,7 @@ import (
 	"github.com/sluice-project/sluice/workload/legacy"
 )
 
-const hostingPolicy = `{kind: Cluster, name: default, currency: USD, behaveAs: preview-8}
----
-{kind: Site, name: north, zone: UTC, power: {cap: 1MW}, control: %s}
+const hostingPolicy = `{kind: Site, name: north, zone: UTC, power: {cap: 1MW}, control: %s}
 ---
 {kind: Feed, name: f, unit: USD/MH/day, sources: [{value: 1}]}
 ---
@@ -41,7 +39,6 @@ const hostingPolicy = `{kind: Cluster, name: default, currency: USD, behaveAs: p
 {kind: Tenant, name: bolt, machines: [{node: b}], prices: [{energy: 0.07 USD/kWh}]}`
 
 // hostingView has two ASICs and a GPU of acme, an ASIC of bolt, and one of the host.
-// Its cluster lets a model's tuning reach them.
 func hostingView(t *testing.T, control, profile string) *state.View {
 	v := viewWith(t, strings.TrimSuffix(fmt.Sprintf(hostingPolicy, control)+"\n---\n"+profile, "\n---\n"))
 	for _, id := range []workload.DeviceID{"a/0", "a/1", "a/2", "b/0", "own/0"} {
@@ -56,6 +53,13 @@ func hostingView(t *testing.T, control, profile string) *state.View {
 	policy := v.Policy
 	v.Policy = policy.With() // Another Set makes the view look for the owners.
 	return v.WithOwners(policy)
+}
+
+// upgradedHostingView is a hostingView whose cluster lets a model's tuning reach customers' machines.
+func upgradedHostingView(t *testing.T, control, profile string) *state.View {
+	v := hostingView(t, control, profile)
+	enact(t, v, "{kind: Cluster, name: default, currency: USD, behaveAs: preview-8}")
+	return v
 }
 
 func tunedS21(tuning string) string {
@@ -95,7 +99,7 @@ func TestTuningThatReachesCustomersNamesThem(t *testing.T) {
 			"DeviceProfile/card sets coreOffset 150MHz, fan 70% on customers' machines: 1 machine of acme" + byEntry},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := hostingView(t, c.control, c.before)
+			v := upgradedHostingView(t, c.control, c.before)
 			change, err := Parse(v, "", c.edit, nil)
 			expect.NoError(t, err)
 			expect.Equal(t, "notes", strings.Join(change.TuningNotes(v, identity.Caller{}), "\n"), c.want)
@@ -104,7 +108,7 @@ func TestTuningThatReachesCustomersNamesThem(t *testing.T) {
 }
 
 func TestTuningNotesNameOnlyTheCallersTenants(t *testing.T) {
-	v := hostingView(t, "full", "")
+	v := upgradedHostingView(t, "full", "")
 	change, err := Parse(v, "", tunedS21("{powerCap: 2800W}"), nil)
 	expect.NoError(t, err)
 	got := strings.Join(change.TuningNotes(v, identity.Caller{Tenants: []workload.TenantName{"bolt"}}), "\n")
@@ -132,7 +136,6 @@ func TestOnlyItsOwnEntryTunesACustomersMachine(t *testing.T) {
 			"to leave them out, remove the entries of tuning that name them",
 	} {
 		v := hostingView(t, "full", "")
-		enact(t, v, "{kind: Cluster, name: default, currency: USD}")
 		change, err := Parse(v, "", tunedS21(tuning), nil)
 		expect.NoError(t, err)
 		expect.Equal(t, "the notes for "+tuning, strings.Join(change.TuningNotes(v, identity.Caller{}), "\n"), want)
@@ -145,7 +148,7 @@ func TestTheSwitchListsTheCustomersThatAModelsTuningReaches(t *testing.T) {
 		"{powerCap: 2800W}, {device: b/0, powerCap: 3000W}": {"model S21 of tenant acme"},
 		"{fan: 80%}": nil, // No ASIC takes a fan speed from Sluice.
 	} {
-		v := hostingView(t, "full", tunedS21(tuning))
+		v := upgradedHostingView(t, "full", tunedS21(tuning))
 		expect.Equal(t, "the users under "+tuning, upgrade.Users(v, legacy.HostedTuning, v.At), want)
 	}
 }
