@@ -103,7 +103,17 @@ func Disobedient(d *state.Device, rating state.Rating, now workload.Instant) int
 	if d.Use.Kind == workload.Offline && now-d.Since > UnlistedFor {
 		return 0
 	}
-	return rating.Disobedient()
+	return max(rating.Disobedient(), storedWatts(d, now))
+}
+
+// storedWatts returns what a device of a fenced node may draw before the node hears a leader. A miner on the node
+// starts again at its boot, until the stored plan expires. An ASIC on the network may never have stopped.
+func storedWatts(d *state.Device, now workload.Instant) int64 {
+	expired := d.Local() && now > d.AssignedAt.Add(workload.DefaultMiningLease)
+	if d.Use.Kind != workload.Unknown || expired {
+		return 0
+	}
+	return d.StoredWatts
 }
 
 // RefusesSleep reports whether a device accepts orders but keeps running when told to sleep, or did so last time.

@@ -55,10 +55,24 @@ func (s *State) applyFence(c NodeFenced, by string) Result {
 	why := workload.Why(workload.CodeFenced, workload.FigBy.Of(by))
 	for _, id := range node.Devices {
 		d := s.Devices.At(id) // anew: the end of a gang has parked others of its devices
+		if s.Has(FeatureStoredOrders) {
+			d.StoredWatts = d.orderedMiningWatts()
+		}
 		d.Busy, d.Pid, d.Leaving = false, 0, 0
 		s.order(d, workload.Use{Kind: workload.Parked}, Work{}, why, 0)
 	}
 	return Result{}
+}
+
+// orderedMiningWatts returns the highest draw of the mining orders that the device's node may have heard last.
+func (d Device) orderedMiningWatts() (watts int64) {
+	if d.Assigned.Kind == workload.Mining {
+		watts = d.Work.Watts
+	}
+	if old := d.Superseded; old != nil && old.Use.Kind == workload.Mining {
+		watts = max(watts, old.Work.Watts)
+	}
+	return watts
 }
 
 // ControlsWorkingASICs reports whether machines on the network may hash on without their node. A drain does not stop

@@ -66,7 +66,7 @@ func (s *State) applyNode(c NodeRegistered) Result {
 		d.Device = s.Dated(desc)
 		d.setLocation(node)
 		r, runs := running[desc.ID]
-		d.Busy, d.Pid = runs, 0
+		d.Busy, d.Pid, d.StoredWatts = runs, 0, 0
 		switch {
 		case node.fencedNow():
 			d.Use = workload.Use{Kind: workload.Unknown}

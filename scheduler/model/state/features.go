@@ -179,6 +179,8 @@ const (
 
 	FeatureMetDependencies Feature = Version17 // An update of a queued job does not reopen a dependency that was met.
 
+	FeatureStoredOrders Feature = Version17 // A fence records the draw of the mining orders that the node has stored.
+
 	FeatureCopyRewrites Feature = Version17 // A server rewrites a job's copies without the files that a user has deleted.
 
 	FeatureStoreTakeOver Feature = Version17 // An admin can state that no other cluster uses the store's earlier prefixes.

@@ -254,6 +254,9 @@ type Device struct {
 	Gaps []Gap `json:"gaps,omitempty"`
 	// Superseded is the earlier order that the device still works on.
 	Superseded *Grant `json:"superseded,omitempty"`
+	// StoredWatts is the draw of the mining order that a fence withdrew. The plan on the node's disk still holds that
+	// order, and the node follows it if it boots without a leader.
+	StoredWatts int64 `json:"stored_watts,omitempty"`
 	// NewBoard is set for an ASIC whose control board was replaced.
 	NewBoard *NewBoard `json:"new_board,omitempty"`
 	// Hosting is set if a customer owns the device.
