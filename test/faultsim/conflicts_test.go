@@ -24,6 +24,24 @@ var conflicts = map[string]func(s scenario, north *site){
 			s.t.Errorf("got %d GPUs in jobs, want 2", got)
 		}
 	},
+	"a cheap job between an ASIC and own work of low priority": func(s scenario, north *site) {
+		s.coins["BTC"].price = constant(0.096)
+		s.publish("btc", s.coins["BTC"].unit, time.Hour, s.coins["BTC"].price)
+		s.setPower("cap: 3150W")
+		s.addLimit(capLimit, 3150)
+		s.requests = newRequestDraw(1)
+		s.addNode("n1", north, "", g1.times(2)...).capacity = usualCapacity
+		s.addNode("n2", north, "", a1)
+		s.playFor(10 * time.Second)
+		spec := trainingJob(1, 0)
+		spec.Name = endlessPrefix + spec.Name
+		spec.Run.Memory.Amount = 40 << 30 // The node has memory for one job.
+		spec.Value.Priority = workload.Low
+		s.do(state.Command{Submit: &state.JobSubmitted{Spec: spec}})
+		s.playFor(2 * time.Minute)
+		spec.Value = workload.Value{Bid: 100_000, Priority: workload.High}
+		s.do(state.Command{Submit: &state.JobSubmitted{Spec: spec}})
+	},
 	"a ceiling on a coin that only a job's GPU can offset": func(s scenario, north *site) {
 		s.addNode("n1", north, "", g1)
 		s.addEndless("default", 1, payingBid)

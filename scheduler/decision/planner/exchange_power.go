@@ -1,6 +1,11 @@
 package planner
 
-import "github.com/sluice-project/sluice/workload"
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/workload"
+)
 
 // The solver takes an exchange's job for a protected one, and would stop any other job for its power. An exchange
 // therefore gets only power that is unused, or that miners give up.
@@ -13,6 +18,9 @@ type sparePower struct {
 
 // takePower reserves what a job adds to the draw of its devices, and reports whether the caps have it.
 func (xb *exchangeBuilder) takePower(m member, choice victimChoice) bool {
+	if xb.losesPowerToMiner(m, choice) {
+		return false
+	}
 	var left *sparePower
 	fits, fitsWithoutMiners, total := true, true, int64(0)
 	for _, s := range xb.paces.segmentsOn(m.entry.job, choice.devices) {
@@ -43,6 +51,34 @@ func (xb *exchangeBuilder) takePower(m member, choice victimChoice) bool {
 	return true
 }
 
+// losesPowerToMiner reports whether a resting miner would earn more than a job with the power that its victims free.
+// Only unpriced victims keep such a miner out, and the next round would stop the job for it.
+func (xb *exchangeBuilder) losesPowerToMiner(m member, choice victimChoice) bool {
+	isUnpriced := func(v victim) bool { return xb.entryOf(v.id).claim.unpriced }
+	if m.level == guaranteed || m.entry.claim.unpriced || !slices.ContainsFunc(choice.victims, isUnpriced) {
+		return false
+	}
+	now := xb.copyOfSparePower().unused
+	for i, d := range xb.inventory.states {
+		if d.Kind == workload.GPU { // An ASIC that outbids the job also takes the power of mining GPUs.
+			now.draw(xb.zoneOf(i), -xb.yieldingWatts(i))
+		}
+	}
+	freed := now.clone()
+	for _, v := range choice.victims {
+		for i := range xb.inventory.devicesOfJob(xb.entryOf(v.id)) {
+			freed.draw(xb.zoneOf(i), -xb.wattsAboveIdle(i))
+		}
+	}
+	return slices.ContainsFunc(xb.cells, func(cell decide.MiningCell) bool {
+		class := &xb.inventory.classes[cell.Class]
+		watts := cell.WattsMeter - class.idle.Watts
+		rests := slices.ContainsFunc(class.devices, func(i int) bool { return xb.inventory.states[i].Assigned.Kind == workload.Parked })
+		gainsRoom := rests && !now.clone().draw(class.key.zone, watts) && freed.clone().draw(class.key.zone, watts)
+		return gainsRoom && workload.Rate(xb.paces.maxMiningLoss([]decide.MiningCell{cell}, watts)) > choice.gain
+	})
+}
+
 // repaysMiners reports whether an exchange still pays if miners stop for so many watts.
 func (xb *exchangeBuilder) repaysMiners(m member, choice victimChoice, watts int64) bool {
 	gain := choice.gain - workload.Rate(xb.paces.maxMiningLoss(xb.cells, watts))
@@ -53,12 +89,16 @@ func (xb *exchangeBuilder) copyOfSparePower() *sparePower {
 	if xb.spare == nil {
 		xb.spare = &sparePower{unused: xb.headroom.atRest(), withoutMiners: xb.headroom.atRest()}
 		for i := range xb.inventory.states {
-			zone, watts := xb.inventory.classes[xb.inventory.units[i].class].key.zone, xb.wattsAboveIdle(i)
+			zone, watts := xb.zoneOf(i), xb.wattsAboveIdle(i)
 			xb.spare.unused.draw(zone, watts)
 			xb.spare.withoutMiners.draw(zone, watts-xb.yieldingWatts(i))
 		}
 	}
 	return &sparePower{unused: xb.spare.unused.clone(), withoutMiners: xb.spare.withoutMiners.clone()}
+}
+
+func (xb *exchangeBuilder) zoneOf(device int) int {
+	return xb.inventory.classes[xb.inventory.units[device].class].key.zone
 }
 
 func (xb *exchangeBuilder) wattsAboveIdle(device int) int64 {
