@@ -15,7 +15,7 @@ type pilot struct {
 	coin   workload.CoinName
 }
 
-// makeRoomForPilot measures one device at the cost of other miners, but of no job or target.
+// makeRoomForPilot measures one device at the cost of other miners, but of no job, target or running trial.
 func (r *Round) makeRoomForPilot(solver solver) *Round {
 	t := solver.first.terms
 	if t.later || t.movable {
@@ -26,7 +26,19 @@ func (r *Round) makeRoomForPilot(solver solver) *Round {
 		return r
 	}
 	result := solver.restart(r, t)
-	return r.choose(result, forMoney, result.placesJobsOf(r) && r.placesJobsOf(result))
+	return r.choose(result, forMoney, result.placesJobsOf(r) && r.placesJobsOf(result) && result.keepsTrialsOf(r))
+}
+
+// keepsTrialsOf reports whether a round goes on measuring each model whose running trial another round keeps.
+func (r *Round) keepsTrialsOf(other *Round) bool {
+	b := other.Board
+	for k, planned := range other.Result.Plan.Cells {
+		cell := &b.mining.cells[k]
+		if c := &b.inventory.classes[cell.class]; planned.Keep > 0 && measures(c, cell.option) && !r.triesModel(c) {
+			return false
+		}
+	}
+	return true
 }
 
 // findPilot returns a device that a lasting cap or a target keeps from its trial. A running trial goes first.

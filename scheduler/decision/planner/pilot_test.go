@@ -68,3 +68,17 @@ func TestAMissingPilotHoldsBackNoExchange(t *testing.T) {
 	r.Result.Targets[1].Short = 1
 	expect.Equal(t, "with a missed target", r.firstMissedRow(), 1)
 }
+
+func TestAPilotEndsNoRunningTrial(t *testing.T) {
+	w := newWorld(t, realMiners, northHaving("power: {cap: 4300W}"))
+	w.realNode("asic", "a9", "sha256d", 1)
+	w.run()
+	w.realNode("other", "a8", "sha256d", 1)
+	for round := range 6 {
+		w.pass(10 * time.Minute)
+		w.run()
+		if got := w.s.Devices.At("asic/0").Reason.Code; got != workload.CodeMeasuring {
+			t.Fatalf("round %d: got the reason %s for the first ASIC, want MEASURING", round, got)
+		}
+	}
+}
