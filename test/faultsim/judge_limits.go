@@ -172,7 +172,7 @@ func (w *world) checkSiteDraws() {
 		}
 		w.cover["site's draw checked"]++
 		works := slices.ContainsFunc(w.machines(), func(m *machine) bool { return l.covers(m.n) && m.busy() })
-		if watts := w.drawUnder(l); works && watts-w.unmeasuredWatts(l) > w.allowed(l)*(1+sensorError) {
+		if watts := w.drawUnder(l); works && watts-w.unmeasuredWatts(l)-w.unregisteredWatts(l) > w.allowed(l)*(1+sensorError) {
 			w.doubt(ruleLimits, "the place under "+l.name, capTimeout, "draws %.0f W, want at most %.0f W", watts, w.allowed(l))
 		}
 	}
@@ -193,6 +193,16 @@ func (w *world) unmeasuredWatts(l *limit) (watts float64) {
 		if w.now-m.proc.began < valueIf(m.trains(), jobMeasured, max(m.warmUp, m.tuned)+minerMeasured) {
 			planned := float64(m.record().Work.Watts)
 			watts += min(max(m.does().watts*l.site.pue-planned, 0), figureError*planned)
+		}
+	}
+	return watts
+}
+
+// unregisteredWatts sums what the nodes draw that no leader has heard of yet.
+func (w *world) unregisteredWatts(l *limit) (watts float64) {
+	for _, m := range w.machines() {
+		if l.covers(m.n) && !l.metered() && w.state.Nodes.Ref(m.n.id) == nil {
+			watts += l.site.pue * (m.does().watts + m.nodeShare())
 		}
 	}
 	return watts
