@@ -27,25 +27,30 @@ func (as *excluded) yieldToCaps() (stopped bool) {
 		return false
 	}
 	sums := make([]power.Draw, len(as.zones.list)) // The inventory rests in these sums.
+	overdrawn := make([]power.Draw, len(as.zones.list))
 	for at, f := range as.survey.findings {
 		draw := f.draw
 		if d := as.refs[at]; as.has(d.ID) {
 			draw = as.drawOf(d, as.basisOf(d))
+			as.zones.addDraw(overdrawn, f.key.zone, power.Draw{Stoppable: as.stoppableOverdraw(d)})
 		}
 		as.zones.addDraw(sums, f.key.zone, draw)
+	}
+	total := func(z int) int64 {
+		return sums[z].Total() + max(overdrawn[z].Total()-overdrawTolerance.Of(as.zones.list[z].capW, workload.Down), 0)
 	}
 	var order []stoppable
 	for z := len(as.zones.list) - 1; z >= 0; z-- { // A parent comes before its children in the list.
 		limit := as.zones.list[z].capW - as.zones.margins[z]
-		if limit < 0 || sums[z].Total() <= limit {
+		if limit < 0 || total(z) <= limit {
 			continue
 		}
 		if order == nil {
 			order = as.stoppables()
 		}
-		for i := 0; i < len(order) && sums[z].Total() > limit; i++ {
+		for i := 0; i < len(order) && total(z) > limit; i++ {
 			y := order[i]
-			if y.job != 0 && sums[z].Total() <= as.zones.list[z].capW {
+			if y.job != 0 && total(z) <= as.zones.list[z].capW {
 				break // No job stops for the margin.
 			}
 			if len(y.devices) == 0 || !slices.ContainsFunc(y.devices, func(id workload.DeviceID) bool { return as.zones.below(as.zones.of(as.View.Devices.At(id)), z) }) {
@@ -54,6 +59,7 @@ func (as *excluded) yieldToCaps() (stopped bool) {
 			for _, id := range y.devices {
 				d := as.View.Devices.At(id)
 				before := as.draw(id)
+				as.zones.addDraw(overdrawn, as.zones.of(d), power.Draw{Stoppable: -as.stoppableOverdraw(&d)})
 				as.forced[id] = as.whyYields(d, z)
 				delete(as.fixed, id)
 				as.zones.addDraw(sums, as.zones.of(d), power.Draw{Stoppable: as.draw(id) - before})
@@ -69,6 +75,14 @@ func (as *excluded) yieldToCaps() (stopped bool) {
 		delete(as.fixed, id)
 	}
 	return stopped
+}
+
+// stoppableOverdraw returns what a fixed device's job draws beyond its order, if a cap could stop that job.
+func (as *excluded) stoppableOverdraw(d *state.Device) int64 {
+	if _, fixed := as.fixed[d.ID]; !fixed || d.JobDraw() == 0 || !as.canYield(d.ID) {
+		return 0
+	}
+	return max(power.Overdraw(d, as.rate(*d)), 0)
 }
 
 // silentASICs lists the machines that do not answer their nodes, without those that are only watched.
