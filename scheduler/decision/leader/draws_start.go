@@ -50,7 +50,8 @@ func (d *Draws) ObserveStarts(v *state.View, now workload.Instant, sample Sample
 		if u.warm == 0 && (justStarted(device, now) || (waitsForRate && !followed)) {
 			u.unreported = waitsForRate
 			warmup := rater.Rate(device).Warmup(device.Work.Coin, device.Work.Miner)
-			u.warm = device.Since.Add(min(warmup, maxWarmup) + DrawsEvery)
+			end := max(device.Since.Add(min(warmup, maxWarmup)), now) // The rate may have come while there was no leader.
+			u.warm = end.Add(DrawsEvery)
 		}
 		if now >= u.warm && !switching {
 			continue

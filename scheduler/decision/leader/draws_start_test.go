@@ -102,7 +102,8 @@ func TestWhoseDrawIsBookedSampleBySample(t *testing.T) {
 		"a switch to a job":         {func() { d.Use.Kind, d.Assigned.Kind = workload.Draining, workload.Training }, 0, 0},
 		"an earlier leader's start": {func() { d.Hashing = &state.Hashing{} }, 2 * DrawsEvery, 1},
 		"one that has its rate":     {func() { d.Hashing = &state.Hashing{Hashrate: 1} }, 2 * DrawsEvery, 0},
-		"one whose warm-up is over": {func() { d.Hashing = &state.Hashing{} }, maxWarmup, 0},
+		"one whose warm-up is over": {func() { d.Hashing = &state.Hashing{} }, maxWarmup, 1},
+		"one that began long ago":   {func() { d.Hashing = &state.Hashing{} }, 2 * maxWarmup, 0},
 		"a known miner that stopped": {func() {
 			draws.usageOf(d)
 			d.Hashing = &state.Hashing{}
