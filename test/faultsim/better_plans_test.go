@@ -56,6 +56,17 @@ var betterPlans = map[string]func(s scenario, north *site){
 		crashOnce(s.world, n)
 		submit(2, payingBid)
 	},
+	"a gang that cannot start keeps the rest of a guarantee from a job of lower priority": func(s scenario, north *site) {
+		s.addNode("n1", north, "", g1.times(2)...)
+		s.write("{kind: Tenant, name: lab, guarantee: 3 GPU, borrow: 2 GPU}")
+		s.guarantees["lab"] = 3
+		s.addEndless("lab", 1, 0)
+		spec := trainingJob(1, 0)
+		spec.Name, spec.Tenant = endlessPrefix+spec.Name, "lab"
+		spec.Value = workload.Value{Currency: "USD", Priority: workload.Low}
+		s.submit(spec)
+		s.addEndless("lab", 2, 0)
+	},
 	"no ASIC starts at a high loss to let own work under a ceiling": func(s scenario, north *site) {
 		north.price = constant(0.3)
 		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
@@ -74,5 +85,22 @@ func TestBetterPlansAreStillMissed(t *testing.T) {
 				t.Error("got no better plan; if Sluice is repaired, move the scenario to conflicts")
 			}
 		})
+	}
+}
+
+// A node has one turn in each round of a ramp, and a device that needs a minute of its own makes the round long.
+func TestALargeNodeStillStartsSlowlyUnderANarrowRamp(t *testing.T) {
+	s := newScenario(t, 1)
+	north := s.north("cap: 1MW, ramp: 783W/min")
+	s.addNode("n1", north, "", g2)
+	s.addNode("n2", north, "", g1.times(4)...)
+	for _, name := range []workload.NodeID{"n3", "n4", "n5", "n6"} {
+		s.addNode(name, north, "", g1)
+	}
+	s.write(realMiners)
+	s.start()
+	s.playFor(10 * time.Minute) // The ramp allows four times the site's draw by then.
+	if got, all := s.miners(), len(s.machines()); got == all || got == 0 {
+		t.Errorf("got %d of %d miners, want only some; if all mine, Sluice is repaired and this test must expect that", got, all)
 	}
 }
