@@ -2,6 +2,7 @@ package faultsim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
@@ -70,7 +71,7 @@ var machineFaults = []fault{
 	{"agent stopped", stopAgent},
 	{"power lost", cutPower},
 	{"network flaps", func(w *world, n *node) string { return cutNetwork(w, n, time.Minute) }},
-	{"network cut", func(w *world, n *node) string { return cutNetwork(w, n, w.outage()) }},
+	{"network cut", cutOffJob},
 	{"stream cut", cutStream},
 	{"stream stalls", stallStream},
 	{"disk full", fillDisk},
@@ -123,6 +124,16 @@ func cutPower(w *world, n *node) string {
 		w.after(w.between(5*time.Second, 40*time.Second), n.fence)
 	}
 	return lasts(n.id, w.lasting(10*time.Second, w.outage(), n.powerUp))
+}
+
+// cutOffJob cuts the network of a node that runs a job, if there is one. Few seeds would otherwise lose a job by its lease.
+func cutOffJob(w *world, drawn *node) string {
+	runsJob := func(m *machine) bool { return m.trains() && m.proc.service() == nil }
+	machines := w.machines()
+	if i := slices.IndexFunc(machines, runsJob); i >= 0 && !w.o.Storm && !slices.ContainsFunc(drawn.machines, runsJob) {
+		drawn = machines[i].n
+	}
+	return cutNetwork(w, drawn, w.outage())
 }
 
 func cutNetwork(w *world, n *node, longest time.Duration) string {

@@ -88,7 +88,11 @@ func (c *client) matters() [][]state.Command {
 	}
 	for _, o := range v.Orders {
 		if o.Override == nil {
-			all = append(all, []state.Command{{Stored: &state.OrdersStored{Orders: []state.StoredOrder{{Name: o.Name, Index: o.Index}}}}})
+			stored := state.Command{Stored: &state.OrdersStored{Orders: []state.StoredOrder{{Name: o.Name, Index: o.Index}}}}
+			for i := range all { // Few seeds have both paperwork and a withdrawn order, so it begins every matter.
+				all[i] = append([]state.Command{stored}, all[i]...)
+			}
+			break
 		}
 	}
 	return all
