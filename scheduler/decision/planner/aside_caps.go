@@ -32,7 +32,7 @@ func (as *excluded) yieldToCaps() (stopped bool) {
 		draw := f.draw
 		if d := as.refs[at]; as.has(d.ID) {
 			draw = as.drawOf(d, as.basisOf(d))
-			as.zones.addDraw(overdrawn, f.key.zone, power.Draw{Stoppable: as.stoppableOverdraw(d)})
+			as.zones.addDraw(overdrawn, f.key.zone, power.Draw{Stoppable: as.overdraw(d)})
 		}
 		as.zones.addDraw(sums, f.key.zone, draw)
 	}
@@ -59,7 +59,7 @@ func (as *excluded) yieldToCaps() (stopped bool) {
 			for _, id := range y.devices {
 				d := as.View.Devices.At(id)
 				before := as.draw(id)
-				as.zones.addDraw(overdrawn, as.zones.of(d), power.Draw{Stoppable: -as.stoppableOverdraw(&d)})
+				as.zones.addDraw(overdrawn, as.zones.of(d), power.Draw{Stoppable: -as.overdraw(&d)})
 				as.forced[id] = as.whyYields(d, z)
 				delete(as.fixed, id)
 				as.zones.addDraw(sums, as.zones.of(d), power.Draw{Stoppable: as.draw(id) - before})
@@ -75,14 +75,6 @@ func (as *excluded) yieldToCaps() (stopped bool) {
 		delete(as.fixed, id)
 	}
 	return stopped
-}
-
-// stoppableOverdraw returns what a fixed device's job draws beyond its order, if a cap could stop that job.
-func (as *excluded) stoppableOverdraw(d *state.Device) int64 {
-	if _, fixed := as.fixed[d.ID]; !fixed || d.JobDraw() == 0 || !as.canYield(d.ID) {
-		return 0
-	}
-	return max(power.Overdraw(d, as.rate(*d)), 0)
 }
 
 // silentASICs lists the machines that do not answer their nodes, without those that are only watched.

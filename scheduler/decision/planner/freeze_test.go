@@ -124,6 +124,22 @@ func TestAFrozenMinerCountsWithWhatWasMeasuredSinceItsOrder(t *testing.T) {
 	w.wantUses(map[string]int{"RVN#rex": 1, "parked": 1})
 }
 
+func TestADrainingNodesJobCountsWithItsMeasuredDraw(t *testing.T) {
+	for watts, want := range map[workload.BoardWatts]workload.Phase{312: workload.Active, 330: workload.Queued} {
+		w := newWorld(t)
+		w.node("n", "north", "g1", 1)
+		job := w.submit("j", 1, "3")
+		w.run()
+		w.measureJob(job, watts)
+		w.drain(state.DrainTerms{}, "n")
+		w.set("kind: Override\nname: call\nscope: {site: north}\npower: {to: 310W}\nreason: the grid calls\n")
+		w.run()
+		if got := w.s.Jobs.At(job).Phase; got != want {
+			t.Errorf("at %d W: got the phase %s, want %s", watts, got, want)
+		}
+	}
+}
+
 func TestAFrozenJobCountsWithItsMeasuredDraw(t *testing.T) {
 	for watts, want := range map[workload.BoardWatts]workload.Phase{312: workload.Active, 330: workload.Queued} {
 		w := newWorld(t)

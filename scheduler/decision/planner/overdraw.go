@@ -109,18 +109,22 @@ func (r *Round) overdrawByZone() []int64 {
 
 // overdrawByZone sums what the jobs outside the decision draw beyond their orders.
 func (as *excluded) overdrawByZone() []int64 {
-	excess, rater := make([]int64, len(as.zones.list)), as.View.Rater(as.Policy.Set)
+	excess := make([]int64, len(as.zones.list))
 	for _, at := range as.positions {
-		d := as.refs[at]
-		if _, ends := as.ends[d.Assigned.Job]; ends {
-			continue
-		}
-		watts := power.Overdraw(d, rater.Rate(d))
+		watts := as.overdraw(as.refs[at])
 		for z := as.survey.findings[at].key.zone; watts != 0 && z != decide.None; z = as.zones.parent[z] {
 			excess[z] += watts
 		}
 	}
 	return excess
+}
+
+// overdraw returns what the job on an excluded device draws beyond its order, unless that job ends.
+func (as *excluded) overdraw(d *state.Device) int64 {
+	if _, ends := as.ends[d.Assigned.Job]; ends || d.JobDraw() == 0 {
+		return 0
+	}
+	return power.Overdraw(d, as.rate(*d))
 }
 
 // fitMeasuredJobs decides again by the jobs' measured draw if they would break a cap even without miners.
