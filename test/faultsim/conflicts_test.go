@@ -42,6 +42,21 @@ var conflicts = map[string]func(s scenario, north *site){
 		spec.Value = workload.Value{Bid: 100_000, Priority: workload.High}
 		s.do(state.Command{Submit: &state.JobSubmitted{Spec: spec}})
 	},
+	"a cheap job between GPU miners and own work of low priority": func(s scenario, north *site) {
+		s.setPower("cap: 800W")
+		s.addLimit(capLimit, 800)
+		s.requests = newRequestDraw(1)
+		s.addNode("n1", north, "", g1.times(4)...).capacity = usualCapacity
+		s.playFor(5 * time.Minute)
+		spec := trainingJob(2, 0)
+		spec.Name = endlessPrefix + spec.Name
+		spec.Run.Memory.Amount = 40 << 30 // The node has memory for one job.
+		spec.Value.Priority = workload.Low
+		s.do(state.Command{Submit: &state.JobSubmitted{Spec: spec}})
+		s.playFor(2 * time.Minute)
+		spec.Gang.GPUs, spec.Value = 1, workload.Value{Bid: 35_000, Priority: workload.High}
+		s.do(state.Command{Submit: &state.JobSubmitted{Spec: spec}})
+	},
 	"a ceiling on a coin that only a job's GPU can offset": func(s scenario, north *site) {
 		s.addNode("n1", north, "", g1)
 		s.addEndless("default", 1, payingBid)

@@ -1,11 +1,6 @@
 package planner
 
-import (
-	"slices"
-
-	"github.com/sluice-project/sluice/scheduler/decision/decide"
-	"github.com/sluice-project/sluice/workload"
-)
+import "github.com/sluice-project/sluice/workload"
 
 // The solver takes an exchange's job for a protected one, and would stop any other job for its power. An exchange
 // therefore gets only power that is unused, or that miners give up.
@@ -18,9 +13,6 @@ type sparePower struct {
 
 // takePower reserves what a job adds to the draw of its devices, and reports whether the caps have it.
 func (xb *exchangeBuilder) takePower(m member, choice victimChoice) bool {
-	if xb.losesPowerToMiner(m, choice) {
-		return false
-	}
 	var left *sparePower
 	fits, fitsWithoutMiners, total := true, true, int64(0)
 	for _, s := range xb.paces.segmentsOn(m.entry.job, choice.devices) {
@@ -49,34 +41,6 @@ func (xb *exchangeBuilder) takePower(m member, choice victimChoice) bool {
 		xb.spare = left
 	}
 	return true
-}
-
-// losesPowerToMiner reports whether a resting miner would earn more than a job with the power that its victims free.
-// Only unpriced victims keep such a miner out, and the next round would stop the job for it.
-func (xb *exchangeBuilder) losesPowerToMiner(m member, choice victimChoice) bool {
-	isUnpriced := func(v victim) bool { return xb.entryOf(v.id).claim.unpriced }
-	if m.level == guaranteed || m.entry.claim.unpriced || !slices.ContainsFunc(choice.victims, isUnpriced) {
-		return false
-	}
-	now := xb.copyOfSparePower().unused
-	for i, d := range xb.inventory.states {
-		if d.Kind == workload.GPU { // An ASIC that outbids the job also takes the power of mining GPUs.
-			now.draw(xb.zoneOf(i), -xb.yieldingWatts(i))
-		}
-	}
-	freed := now.clone()
-	for _, v := range choice.victims {
-		for i := range xb.inventory.devicesOfJob(xb.entryOf(v.id)) {
-			freed.draw(xb.zoneOf(i), -xb.wattsAboveIdle(i))
-		}
-	}
-	return slices.ContainsFunc(xb.cells, func(cell decide.MiningCell) bool {
-		class := &xb.inventory.classes[cell.Class]
-		watts := cell.WattsMeter - class.idle.Watts
-		rests := slices.ContainsFunc(class.devices, func(i int) bool { return xb.inventory.states[i].Assigned.Kind == workload.Parked })
-		gainsRoom := rests && !now.clone().draw(class.key.zone, watts) && freed.clone().draw(class.key.zone, watts)
-		return gainsRoom && workload.Rate(xb.paces.maxMiningLoss([]decide.MiningCell{cell}, watts)) > choice.gain
-	})
 }
 
 // repaysMiners reports whether an exchange still pays if miners stop for so many watts.

@@ -28,6 +28,8 @@ type stopCheck struct {
 	dwells     bool // A miner may have its power only by its dwell, which yields to a pinned job.
 	// row is the row that the round misses by less than a plan without stops, or nil.
 	row *servedRow
+	// longRun is the trial of wouldResume, or nil until a victim needs it.
+	longRun *Round
 }
 
 // mayStop is the whole rule by which a round stops a running job. The solver only proposes victims.
@@ -37,7 +39,7 @@ func (c *stopCheck) mayStop(id workload.JobID) (stop, bool) {
 	}
 	e := c.first.entryOf(id)
 	switch {
-	case c.isOutranked(e) && !c.takesGuaranteedRoom(e):
+	case c.isOutranked(e) && !c.takesGuaranteedRoom(e) && !c.wouldResume(e):
 		taker := cmp.Or(cmp.Or(c.takersOf(*e.attempt)...), c.successors[0])
 		return stop{state.StopRank, preemptedBy(workload.FigForJob.Of(int64(taker)))}, true
 	case len(c.successors) == 0 && c.losesMoney(id):
