@@ -401,3 +401,15 @@ func TestTheDriftOfADemandChargeStopsNoJobThatHasJustResumed(t *testing.T) {
 		w.wantPhase(want, id)
 	}
 }
+
+// The gang would repay a new peak, but may not stop the replica. The miners pay only below the billed minimum.
+func TestMinersStayUnderTheLineBesideAReplicaThatKeepsAGangOut(t *testing.T) {
+	w := newBilledWorld(t, "{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.05 USD/kWh}], charges: [{price: 40 USD/kW, peak: 15m, minimum: 750W}]}")
+	w.set(targetHaving("use: training, measure: devices, min: 10%")) // Without a target, the solver is offered no stop.
+	w.node("n1", "north", "g1", 3)
+	w.serve(1, 3_000_000)
+	w.rest()
+	w.submit("gang", 3, "2")
+	w.rest()
+	w.wantUses(map[string]int{"job 1": 1, "KAS": 2})
+}

@@ -104,6 +104,9 @@ func (r *Round) keepReplicas(solver solver) *Round {
 			r, kept = result, result.Board.terms.replicas
 		}
 	}
+	if kept != nil && r.Board.terms.sides != nil { // Those sides suited the work that the replicas have displaced.
+		return r.weighPeaks(solver)
+	}
 	return r
 }
 
