@@ -80,6 +80,10 @@ func (s *stopSearch) search() *Round {
 		s.spareNewJobs()
 	}
 	quiet := len(r.startingJobs()) == 0
+	if row == nil && quiet && pinned != nil && pinned.objective() > r.objective() { // The search for a share has missed this plan.
+		s.allowAll(pinned, nil)
+		return s.serveRanks(pinned)
+	}
 	if (row == nil || quiet) && s.allowAll(r, row) {
 		return r
 	}

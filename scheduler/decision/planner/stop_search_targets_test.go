@@ -60,3 +60,18 @@ func TestATargetWaitsForAJobThatBacksOffInsteadOfStoppingAHigherRank(t *testing.
 		expect.Equal(t, fmt.Sprint("stops after a return: ", resumed), len(w.run().Stops), want)
 	}
 }
+
+// The search for the share first tries the dear job, and then asks for more miners than the cheap job leaves.
+func TestAJobThatPaysStaysBesideOneThatACeilingHoldsBack(t *testing.T) {
+	w := newWorld(t, northWith("power: {halls: [{name: a, cap: 5kW}, {name: b}]}"))
+	w.machine("n2", "north/b", 1)
+	w.startNow(1, "0.04", savesOften)
+	w.machine("n1", "north/a", 4)
+	w.node("hall", "north", "a1", 1)
+	w.rest()
+	w.set(targetHaving("use: tenant/default, measure: revenue, max: 60%"))
+	w.run()
+	w.submit("dear", 2, "1")
+	w.rest()
+	w.wantUses(map[string]int{"job 1": 1, "KAS": 4, "BTC": 1})
+}
