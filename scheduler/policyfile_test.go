@@ -108,14 +108,20 @@ func (w *fileWorld) asAnn() context.Context {
 func (w *fileWorld) byHand(document string, remove ...string) (notes string) {
 	w.t.Helper()
 	m, err := w.s.operator.ApplyPolicy(w.asAnn(), &sluicev1.ApplyPolicyRequest{Document: document, Delete: remove})
-	if workload.IsKept(err) { // On a busy machine, the leader may read etcd later than the call waits.
-		var stored config.Snapshot
-		stored, err = w.s.PolicySource().Load(w.t.Context())
-		wait.Until(w.t, "the change is in force", func() bool { return w.s.View().InForce(stored.Revision) })
-	}
-	expect.NoError(w.t, err)
+	awaitApplied(w.t, w.s, err)
 	w.settle()
 	return strings.Join(m.GetNotes(), "\n")
+}
+
+// awaitApplied checks the result of ApplyPolicy. On a busy machine, the leader may read etcd later than that call waits.
+func awaitApplied(t *testing.T, s *Server, err error) {
+	t.Helper()
+	if workload.IsKept(err) {
+		var stored config.Snapshot
+		stored, err = s.PolicySource().Load(t.Context())
+		wait.Until(t, "the change is in force", func() bool { return s.View().InForce(stored.Revision) })
+	}
+	expect.NoError(t, err)
 }
 
 // versions is a policy of Tenants and Feeds. It holds each document's price, by its key.

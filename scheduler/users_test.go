@@ -47,7 +47,7 @@ func (c *usersCluster) as(token string) context.Context {
 func (c *usersCluster) apply(document string) {
 	c.t.Helper()
 	_, err := c.server.operator.ApplyPolicy(c.admin, &sluicev1.ApplyPolicyRequest{Document: document})
-	expect.NoError(c.t, err)
+	awaitApplied(c.t, c.server, err)
 }
 
 func (c *usersCluster) issue(by context.Context, kind, name, role, tenant string) string {
