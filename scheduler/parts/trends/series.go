@@ -41,7 +41,10 @@ func (r *Recorder) Sample(ctx context.Context) time.Duration {
 	}
 	_, speed := r.Fleet.Market()
 	fast := time.Duration(max(speed, 1))
-	pace := part.Pace{Every: max(minSamplePause, sampleEvery/fast), Rest: sampleRestRatio, Longest: max(minSamplePause, uptime.Step/fast)}
+	pace := part.Pace{Every: max(minSamplePause, sampleEvery/fast), Longest: max(minSamplePause, uptime.Step/fast)}
+	if v.Devices.Len() > maxEagerFleet { // In a smaller fleet, only a busy disk makes a sample slow. A rest would miss crashes.
+		pace.Rest = sampleRestRatio
+	}
 	pause := pace.After(time.Since(began))
 	r.sampled = now
 	r.maxSampleSpan = min(3*pause*fast, 24*time.Hour)

@@ -217,3 +217,20 @@ func TestUnwrittenReadingsAreServedAndThenWrittenAtTheStop(t *testing.T) {
 	_ = r.Run(stopped) // It ends with the context's error.
 	expect.Equal(t, "written steps", f.series(t, f.start(), uptime.OfNode("n1")).Starts(), []workload.Instant{noon, second.From})
 }
+
+// slowDisk is a fleet whose record takes a tenth of a second to reach.
+type slowDisk struct{ *fleet }
+
+func (f slowDisk) Power() *power.Record {
+	time.Sleep(time.Second / 10)
+	return f.record
+}
+
+func TestOnlyALargeFleetRestsAfterASlowSample(t *testing.T) {
+	for nodes, want := range map[int]bool{maxEagerFleet / 8: false, maxEagerFleet/8 + 1: true} {
+		f := newFleet(t, nodes)
+		r := f.start()
+		r.Fleet = slowDisk{f}
+		expect.Equal(t, fmt.Sprint("a rest with ", nodes, " nodes"), r.Sample(t.Context()) > sampleEvery, want)
+	}
+}
