@@ -2,6 +2,7 @@ package planner
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 
@@ -20,10 +21,19 @@ const overdrawTolerance workload.PPM = 10_000
 
 // leaveRoomForOverdraw decides again under lower caps if the jobs' measured draw would break a cap.
 func (r *Round) leaveRoomForOverdraw(solver solver) *Round {
-	t := r.Board.terms
-	if t.capCuts != nil {
+	if r.Board.terms.capCuts != nil {
 		return r
 	}
+	next := r.cutCaps(solver)
+	if next == r {
+		return r
+	}
+	return next.cutCaps(solver) // It may keep a job that the first round stopped, and so did not count.
+}
+
+// cutCaps returns a round that leaves room for this one's overdraw.
+func (r *Round) cutCaps(solver solver) *Round {
+	t := r.Board.terms
 	t.capCuts = r.overdrawCuts()
 	if t.capCuts == nil {
 		return r
@@ -36,7 +46,7 @@ func (r *Round) leaveRoomForOverdraw(solver solver) *Round {
 	return r.choose(next, forLimits, next.placesJobsOf(r))
 }
 
-// overdrawCuts returns by how much each cap must fall, as far as the round's jobs still fit. It returns nil if no
+// overdrawCuts returns by how much each cap must fall in all, as far as the round's jobs still fit. It returns nil if no
 // miner has to give way.
 func (r *Round) overdrawCuts() map[zoneKey]int64 {
 	b := r.Board
@@ -46,9 +56,11 @@ func (r *Round) overdrawCuts() map[zoneKey]int64 {
 	}
 	withoutMiners := r.drawWithoutMiners()
 	cuts, exceeds := map[zoneKey]int64{}, false
+	maps.Copy(cuts, b.terms.capCuts)
 	for z, limit := range b.headroom.capW {
-		if cut := min(excess[z], limit-withoutMiners[z]); cut > 0 {
-			cuts[b.zones.list[z].key] = cut
+		key := b.zones.list[z].key
+		if cut := min(excess[z]-cuts[key], limit-withoutMiners[z]); cut > 0 {
+			cuts[key] += cut
 			exceeds = exceeds || r.draw[z] > limit-cut
 		}
 	}

@@ -100,3 +100,15 @@ func TestAFloorDoesNotPreferTheJobThatOverdraws(t *testing.T) {
 	w.wantPhase(workload.Active, strong)
 	w.wantPhase(workload.Queued, weak)
 }
+
+// By the profiles, two miners earn more with the cheap job's power. Once the other job's overdraw counts, only one would fit.
+func TestAJobThatOnlyAnOverdrawKeepsCountsWithItsOwn(t *testing.T) {
+	w := worldOfG1(t, 6)
+	dear, cheap := w.startNow(1, "1", savesOften), w.startNow(1, "0.038", savesOften)
+	w.rest()
+	w.measureJob(dear, 310)
+	w.measureJob(cheap, 400)
+	w.set(northHaving("power: {cap: 1120W}"))
+	w.run()
+	w.wantUses(map[string]int{"job 1": 1, "job 2": 1, "KAS": 1, "parked": 3})
+}
