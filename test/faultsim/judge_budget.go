@@ -138,29 +138,33 @@ func (w *world) checkBudget() {
 	}
 }
 
-// exceedsBudget reports whether a waiting job could cost more than its tenant's budget has left.
-func (w *world) exceedsBudget(waiting *state.Job) bool {
+// exceedsBudget reports whether a waiting job could cost more than its tenant's budget has left. The fastest drawn GPU
+// is a g2.
+func (w *world) exceedsBudget(waiting *state.Job) bool { return w.exceedsBudgetOn(g2, waiting) }
+
+// exceedsBudgetOn is exceedsBudget for one model, as a faster GPU costs more.
+func (w *world) exceedsBudgetOn(gpu model, waiting *state.Job) bool {
 	b := w.budget
 	if b == nil || waiting.Spec.Tenant != b.tenant {
 		return false
 	}
-	sum := b.maxPaid[w.month()] + maxCost(w.withCountedBid(waiting.Spec), waiting.Spec.Gang.GPUs)
+	sum := b.maxPaid[w.month()] + gpu.maxCost(w.withCountedBid(waiting.Spec), waiting.Spec.Gang.GPUs)
 	for _, id := range w.state.JobIDs() {
 		if j := w.state.Jobs.Ref(id); j.Phase == workload.Active && j.Spec.Tenant == b.tenant {
 			a, _ := j.Current()
-			sum += maxCost(w.withCountedBid(j.Spec), len(a.Devices))
+			sum += g2.maxCost(w.withCountedBid(j.Spec), len(a.Devices))
 		}
 	}
 	return sum*(1+booksError) > b.amount
 }
 
-// maxCost returns the most that a budget may set aside for a job on some GPUs. The fastest drawn GPU is a g2.
-func maxCost(spec workload.Spec, gpus int) float64 {
+// maxCost returns the most that a budget may set aside for a job on some GPUs of a model.
+func (m model) maxCost(spec workload.Spec, gpus int) float64 {
 	span := cmp.Or(spec.Limits.Time, 31*24*time.Hour)
 	if spec.Replica != nil {
 		span = replicaReserve
 	}
-	return float64(gpus) * g2.priceFor(spec) * span.Hours()
+	return float64(gpus) * m.priceFor(spec) * span.Hours()
 }
 
 // nearlySpent reports whether a bill has reached the share of the budget at which people want to hear of it.
