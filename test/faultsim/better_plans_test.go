@@ -67,6 +67,15 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.submit(spec)
 		s.addEndless("lab", 2, 0)
 	},
+	"no job stops for a target whose miner its overdraw has displaced": func(s scenario, north *site) {
+		s.setPower("cap: 850W")
+		s.addLimit(capLimit, 850)
+		for _, m := range s.addNode("n1", north, "", g1.times(4)...).machines {
+			m.train = 330
+		}
+		s.writeTarget(&target{targetSort: targetSorts[0], use: "mining", bound: 20}, "")
+		s.addEndless("default", 2, payingBid)
+	},
 	"no ASIC starts at a high loss to let own work under a ceiling": func(s scenario, north *site) {
 		north.price = constant(0.3)
 		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
@@ -102,5 +111,25 @@ func TestALargeNodeStillStartsSlowlyUnderANarrowRamp(t *testing.T) {
 	s.playFor(10 * time.Minute) // The ramp allows four times the site's draw by then.
 	if got, all := s.miners(), len(s.machines()); got == all || got == 0 {
 		t.Errorf("got %d of %d miners, want only some; if all mine, Sluice is repaired and this test must expect that", got, all)
+	}
+}
+
+// The margin for estimated watts counts every ASIC without a sensor, also one that its hall's cap keeps asleep.
+func TestAnASICThatCannotStartStillKeepsAMarginUnderACurtailment(t *testing.T) {
+	for asleep, want := range []int{5, 4} {
+		s := newScenario(t, 1)
+		s.write(realMiners)
+		north := s.north("halls: [{name: east, cap: 1kW}, {name: west}]")
+		s.write("{kind: Calendar, name: call, site: north, reduce: {to: 3960W}}")
+		s.addNode("n1", north, "west", g1.times(4)...)
+		s.addNode("n2", north, "west", a1)
+		if asleep > 0 {
+			s.addNode("n3", north, "east", a2)
+		}
+		s.start()
+		s.playFor(15 * time.Minute)
+		if got := s.miners(); got != want {
+			t.Errorf("with %d sleeping ASICs: got %d miners, want %d; if Sluice is repaired, move the scenario to conflicts", asleep, got, want)
+		}
 	}
 }
