@@ -57,6 +57,21 @@ var conflicts = map[string]func(s scenario, north *site){
 		spec.Gang.GPUs, spec.Value = 1, workload.Value{Bid: 35_000, Priority: workload.High}
 		s.do(state.Command{Submit: &state.JobSubmitted{Spec: spec}})
 	},
+	"a floor on mining revenue while the grid pays for rest": func(s scenario, north *site) {
+		s.coins["RVN"].price = constant(0.018)
+		s.publish("rvn", s.coins["RVN"].unit, time.Hour, s.coins["RVN"].price)
+		s.addNode("n1", north, "", g1.times(6)...)
+		s.addNode("n2", north, "", g3.times(2)...)
+		s.write("{kind: Tenant, name: lab, guarantee: 2 GPU}")
+		s.guarantees["lab"] = 2
+		s.playFor(10 * time.Minute)
+		s.write("{kind: Calendar, name: offer, site: north, offer: {baseline: 2400W, pay: 0.5 USD/kWh}}")
+		s.addLimit(offerLimit, 0)
+		s.limits[len(s.limits)-1].baseline = 2400
+		s.writeTarget(&target{targetSort: targetSorts[3], use: "mining", bound: 20}, "")
+		s.addEndless("lab", 1, 20_000)
+		s.addEndless("lab", 1, 20_000)
+	},
 	"a ceiling on a coin that only a job's GPU can offset": func(s scenario, north *site) {
 		s.addNode("n1", north, "", g1)
 		s.addEndless("default", 1, payingBid)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/power"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/revenue"
@@ -23,11 +24,13 @@ type otherRevenue struct {
 	hosted state.TargetLevel
 	// billed counts the hosted machines, and the devices on which jobs run now.
 	billed state.BilledDevices
+	// margins holds the watts that the account assumes for the parked devices of each site with an offer. They have no price.
+	margins map[workload.SiteName]int64
 }
 
 // countOtherRevenue takes each device's revenue as the ledger books it now.
 func (b *Board) countOtherRevenue(g *goal) *otherRevenue {
-	other := &otherRevenue{billed: b.hostedMachines()}
+	other := &otherRevenue{billed: b.hostedMachines(), margins: map[workload.SiteName]int64{}}
 	countProvider := b.View.GuaranteeProviders()
 	for at, d := range b.refs {
 		if g.Total != "" { // A target without a total goes on counting guarantees for the first site.
@@ -37,6 +40,9 @@ func (b *Board) countOtherRevenue(g *goal) *otherRevenue {
 			other.billed.AddInJobs(d.Work.Tenant, 1)
 		}
 		inside := b.inventory.index[at] != decide.None
+		if inside && d.Assigned.Kind == workload.Parked && b.paysForRest(d.Site) {
+			other.margins[d.Site] += b.drawOf(d, power.Undecided).Margin
+		}
 		if !d.In(g.Scope) || d.Allocated() || (inside && d.Hosting == nil) { // addFilled counts the allocated ones.
 			continue
 		}
@@ -75,17 +81,18 @@ func (g *goal) levelOf(kind revenue.Kind, subject string, rate workload.Rate) (l
 
 // otherLevel returns all of a goal's revenue under a plan that its row lacks.
 func (b *Board) otherLevel(g *goal, plan decide.Plan) state.TargetLevel {
-	return g.other.outside.Plus(b.besideWork(g, b.billedUnder(g.other.billed, plan), plan))
+	draw := func(site workload.SiteName) int64 { return b.plannedDraw(site, plan) - g.other.margins[site] }
+	return g.other.outside.Plus(b.besideWork(g, b.billedUnder(g.other.billed, plan), draw))
 }
 
 // bookedBesideWork is besideWork as the ledger books it now. A job that has yet to start uses no guarantee there.
 func (b *Board) bookedBesideWork(g *goal) state.TargetLevel {
-	return b.besideWork(g, g.other.billed, b.presentWork())
+	return b.besideWork(g, g.other.billed, func(site workload.SiteName) int64 { return b.View.Book.Drawing[site] })
 }
 
-// besideWork returns a goal's revenue under a plan that is neither the host's mining nor a job. Fees and grid payments
+// besideWork returns a goal's revenue that is neither the host's mining nor a job. Fees and grid payments
 // belong to a site, so they count for no narrower scope.
-func (b *Board) besideWork(g *goal, billed state.BilledDevices, plan decide.Plan) state.TargetLevel {
+func (b *Board) besideWork(g *goal, billed state.BilledDevices, draw func(workload.SiteName) int64) state.TargetLevel {
 	level, in := g.other.hosted, g.scope()
 	for _, s := range b.standingRevenue(billed) {
 		if cmp.Or(in.Site, s.Site) == s.Site && cmp.Or(in.Hall, s.Hall) == s.Hall && cmp.Or(in.Model, s.Model) == s.Model {
@@ -96,25 +103,37 @@ func (b *Board) besideWork(g *goal, billed state.BilledDevices, plan decide.Plan
 		return level
 	}
 	for site := range b.sites.byName { // The order does not matter for a sum.
-		if in.Site == "" || in.Site == site {
-			level = level.Plus(g.levelOf(revenue.Grid, "", b.gridRevenue(site, plan)))
+		if in.Site != "" && in.Site != site {
+			continue
 		}
+		var watts int64
+		if b.paysForRest(site) { // No other pay depends on the draw.
+			watts = draw(site)
+		}
+		level = level.Plus(g.levelOf(revenue.Grid, "", b.View.Book.GridRate(site, watts)))
 	}
 	return level
 }
 
-// gridRevenue returns what the grid pays a site once a plan has changed its present draw.
-func (b *Board) gridRevenue(site workload.SiteName, plan decide.Plan) workload.Rate {
-	book := b.View.Book
-	watts := book.Drawing[site]
-	if classes, found := b.inventory.scopeOf(&config.Scope{Site: site}); found && book.Offers[site].Now.MicroPerKWh > 0 {
-		present := b.presentWork()
-		for _, part := range []decide.Part{decide.PartMining, decide.PartJobs} {
-			row := decide.Row{Part: part, Measure: decide.MeasurePower, Classes: classes}
-			watts += b.amountOf(row, plan) - b.amountOf(row, present)
+func (b *Board) paysForRest(site workload.SiteName) bool {
+	return b.View.Book.Offers[site].Now.MicroPerKWh > 0
+}
+
+// plannedDraw returns what a site draws once its devices follow a plan. The books' draw would not serve, as it dips while
+// miners restart. The grid's pay would then rise with each change of a coin, and a share would ask for the next.
+func (b *Board) plannedDraw(site workload.SiteName, plan decide.Plan) int64 {
+	watts := b.energy.fixedWatts(site) + b.inventory.idleWatts(site)
+	root, hasDevices := b.zones.at[zoneKey{site: site}]
+	if !hasDevices {
+		return watts
+	}
+	for k, cell := range plan.Cells {
+		m := &b.Problem.Mining[k]
+		if class := &b.inventory.classes[m.Class]; class.site == site {
+			watts += (cell.Keep + cell.Enter) * (m.WattsMeter - class.idle.Watts)
 		}
 	}
-	return book.GridRate(site, watts)
+	return watts + b.jobDraw(plan.Jobs)[root]
 }
 
 // addOtherRevenue completes a goal of revenue before its row is built. An upgraded cluster counts it only after the raise,

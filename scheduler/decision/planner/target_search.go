@@ -35,7 +35,8 @@ func (b *Board) solveShares(w *solve.Warm, budget decide.Budget) *Round {
 			i := rep.Row
 			switch n := b.rows[i]; {
 			case n.seeks > 0 && !n.irreplaceable:
-				rows[i].Limit = min(searches[i].next(b, i, result.Plan, try <= maxShareRefinements), maxMiningMicro)
+				limit := searches[i].next(b, i, result.Plan, try <= maxShareRefinements)
+				rows[i].Limit = min(b.stopAtPresentAmount(i, limit), maxMiningMicro)
 			case (n.boundsWatts() || n.pacesJobDevices()) && rep.Short == 0:
 				rows[i].Limit = min(b.tightenedLimit(i, result.Plan), maxMiningMicro)
 			}
@@ -58,6 +59,20 @@ func (b *Board) withRows(rows []decide.Row) *Board {
 	next := *b
 	next.Problem.Rows = rows
 	return &next
+}
+
+// stopAtPresentAmount returns a row's next limit, or the amount of the present work if that keeps the share and lies on
+// the way. A search that passed it could end on another plan in each round.
+func (b *Board) stopAtPresentAmount(i int, limit int64) int64 {
+	row := b.Problem.Rows[i]
+	if limit <= row.Limit {
+		return limit
+	}
+	present := b.presentWork()
+	if amount := b.amountOf(row, present); row.Limit < amount && b.steadySlack(b.rows[i], present) >= 0 {
+		return min(limit, amount)
+	}
+	return limit
 }
 
 // next returns the limit that a row should have after a plan.

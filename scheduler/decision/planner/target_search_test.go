@@ -52,3 +52,14 @@ func TestTheSearchForACeilingCountsDevicesAndKeepsItsFirstPlan(t *testing.T) {
 	var s shareSearch
 	expect.Equal(t, "the first step for 400 W too much", s.next(first.Board, 0, first.Result.Plan, true), 2)
 }
+
+func TestASearchStopsAtPresentWorkThatKeepsItsShare(t *testing.T) {
+	for share, keeps := range map[string]bool{"40%": true, "90%": false} {
+		w := worldOfG1(t, 4)
+		w.startNow(1, "1")
+		w.set(targetHaving("use: mining, measure: devices, of: active, min: " + share))
+		b := w.composed()
+		expect.Equal(t, share+": a limit below the three miners", b.stopAtPresentAmount(0, 2), 2)
+		expect.Equal(t, share+": a limit above them falls to 3", b.stopAtPresentAmount(0, 4) == 3, keeps)
+	}
+}
