@@ -72,6 +72,12 @@ var conflicts = map[string]func(s scenario, north *site){
 		s.addEndless("lab", 1, 20_000)
 		s.addEndless("lab", 1, 20_000)
 	},
+	"an ASIC whose start would not repay before a ban": func(s scenario, north *site) {
+		ban := &limit{name: "law", kind: banLimit, site: north, span: span{8 * time.Minute, time.Hour}, founding: true}
+		s.limits = append(s.limits, ban)
+		s.write(fmt.Sprintf("{kind: Calendar, name: law, site: north, forbids: [mine], window: {hours: %q}}", s.hoursOf(ban.span)))
+		s.addNode("n1", north, "", a1)
+	},
 	"a ceiling on a coin that only a job's GPU can offset": func(s scenario, north *site) {
 		s.addNode("n1", north, "", g1)
 		s.addEndless("default", 1, payingBid)

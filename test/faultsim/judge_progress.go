@@ -125,11 +125,25 @@ func (w *world) mayRest(m *machine, why workload.Code) bool {
 	case workload.CodeMinerMissing, workload.CodeCrashLoop, workload.CodeStartFailed:
 		return w.recent(processFault, retryTime)
 	case workload.CodeStable: // A start is in vain if energy becomes dear before the warm-up ends.
-		return len(w.lostFeeds) > 0 || !m.paysAt(w.now+m.warmUp)
+		return len(w.lostFeeds) > 0 || !m.paysAt(w.now+m.warmUp) || m.isBannedBeforePayback()
 	case workload.CodeNoPrice, workload.CodeUnprofit: // The last price holds.
 		return len(w.lostFeeds) > 0
 	}
 	return false
+}
+
+// isBannedBeforePayback reports whether a ban begins before an ASIC has earned back the income of its warm-up. Until one
+// is measured, Sluice assumes that of the slowest model.
+func (m *machine) isBannedBeforePayback() bool {
+	if m.kind != workload.ASIC {
+		return false
+	}
+	w := m.n.w
+	income, cost := m.margin("BTC")
+	payback := time.Duration(float64(a2.warmUp) * income / (income - cost))
+	return slices.ContainsFunc(w.limits, func(l *limit) bool {
+		return l.kind == banLimit && l.covers(m.n) && w.now < l.from && l.from < w.now+payback
+	})
 }
 
 // mayLose reports whether a reason for mining at a loss is true.
