@@ -665,6 +665,18 @@ func TestC9FullDiskStopsNothingAndStartsNothing(t *testing.T) {
 	l.connected(1)
 	l.send(private, nil, minerOf(0, 5))
 	started := l.await("started", "n1/0", 5)
+	status := func() (shim.State, error) {
+		keeper, err := shim.Dial(a.node.Runner.Dir("m0-e5-s1"))
+		if err != nil {
+			return shim.State{}, err
+		}
+		defer keeper.Close()
+		return keeper.Do(shim.Request{Op: "status"}, time.Second)
+	}
+	wait.Until(t, "the shim answers, and so has written its state", func() bool {
+		_, err := status()
+		return err == nil
+	})
 	filler := filepath.Join(dir, "filler")
 	if err := os.WriteFile(filler, make([]byte, 4<<20), 0o600); err == nil {
 		t.Fatal("the disk is not full")
@@ -675,13 +687,8 @@ func TestC9FullDiskStopsNothingAndStartsNothing(t *testing.T) {
 	}
 	l.send(private, call, minerOf(0, 5), minerOf(1, 6))
 	failed := l.await("start_failed", "n1/1", 6)
-	keeper, err := shim.Dial(a.node.Runner.Dir("m0-e5-s1"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer keeper.Close()
 	wait.Until(t, "the miner's lease ends with the call for less power, not after its hour", func() bool {
-		s, err := keeper.Do(shim.Request{Op: "status"}, time.Second)
+		s, err := status()
 		return err == nil && time.Duration(s.Deadline)-a.config.Boottime() < 11*time.Minute
 	})
 	if !(shim.Process{PID: int(started.PID), StartTicks: started.StartTicks}).Alive() {
