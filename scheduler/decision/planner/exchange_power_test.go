@@ -51,3 +51,16 @@ func TestAJobWithARequestPreemptsIfItsOnlyRoomLacksPower(t *testing.T) {
 	w.wantPhase(workload.Queued, cheap)
 	w.settled()
 }
+
+func TestATrialFindsTheVictimsOfAJobWhoseOnlyRoomLacksPower(t *testing.T) {
+	w := newWorld(t, "{kind: Site, name: north, zone: UTC, tariff: flat, power: {halls: [{name: a}, {name: b, cap: 500W}]}}")
+	w.machine("n1", "north/a", 4)
+	cheap := w.startNow(2, "0.1", memory(90))
+	w.machine("n2", "north/b", 2)
+	w.pass(time.Hour)
+	waiting := w.submit("waiting", 2, "0.01", memory(40))
+	w.run()
+	trial := w.round.TryUpdate(waiting, 0, func(s *workload.Spec) { s.Value.Bid = 9_000_000 })
+	expect.Equal(t, "the job starts", trial.Starts(), true)
+	expect.Equal(t, "its victims", trial.Settle().Stops, []workload.JobID{cheap})
+}

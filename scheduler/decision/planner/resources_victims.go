@@ -34,7 +34,7 @@ type victimChoice struct {
 // needsVictims reports whether a job with a request has no room, and the solver would not make any.
 func (xb *exchangeBuilder) needsVictims(m member, request startRequest) bool {
 	rs, j := xb.filter.resources, request.job
-	if code := j.Reason.Code; code == workload.CodeCap || code == workload.CodeNodeResources { // No place has had both power and room.
+	if lackedPowerOrRoom(j.Reason.Code) {
 		return true
 	}
 	search := rs.searchFor(j, narrowest(j.Spec.Gang)).on(request.usable)
@@ -44,6 +44,12 @@ func (xb *exchangeBuilder) needsVictims(m member, request startRequest) bool {
 		return !rs.hasRoomAnywhere(j, search)
 	}
 	return rs.lacksOnlyResources(j, search)
+}
+
+// lackedPowerOrRoom reports whether a round has found no place with both. Only a solve can tell, so the search for
+// victims begins in the round after it.
+func lackedPowerOrRoom(code workload.Code) bool {
+	return code == workload.CodeCap || code == workload.CodeNodeResources
 }
 
 // firstOfItsSize reports whether no like job has had its search yet. Jobs that differ only in their time limits would find
