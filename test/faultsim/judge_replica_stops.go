@@ -16,7 +16,7 @@ func (w *world) checkReplicaStops(p *state.Plan) {
 	stopped := map[workload.JobID]bool{}
 	for _, stop := range p.Stops {
 		a, _ := w.state.Jobs.At(stop.Job).Current()
-		stopped[stop.Job] = stop.Reason.Code == workload.CodePreempted && a.Phase == workload.Stopping && a.Readiness.Ready
+		stopped[stop.Job] = stop.Reason.Code == workload.CodePreempted && a.Phase == workload.Stopping && w.wasReadyFor(p, stop.Job)
 	}
 	for _, s := range w.services {
 		serving := w.serving(s)
@@ -28,6 +28,16 @@ func (w *world) checkReplicaStops(p *state.Plan) {
 			w.checkReplicaStop(victim)
 		}
 	}
+}
+
+// wasReadyFor reports whether a replica is ready, and was so in the view on which a plan was decided.
+func (w *world) wasReadyFor(p *state.Plan, id workload.JobID) bool {
+	a, _ := w.state.Jobs.At(id).Current()
+	if w.leader == nil || w.leader.lastRound == nil || w.leader.lastRound.Board.View.Index != p.Basis {
+		return a.Readiness.Ready
+	}
+	seen, _ := w.leader.lastRound.Board.View.Jobs.At(id).Current()
+	return a.Readiness.Ready && seen.Readiness.Ready
 }
 
 func (w *world) checkReplicaStop(p *proc) {
