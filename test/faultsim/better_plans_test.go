@@ -1,7 +1,6 @@
 package faultsim
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
@@ -28,33 +27,6 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.writeTarget(&target{targetSort: targetSorts[3], use: "coin/KAS", bound: 20}, "")
 		s.addNode("n1", north, "", g1.times(4)...)
 		s.addNode("n2", north, "", a2)
-	},
-	"a crashed replica keeps its GPU while a promise to the grid bars its restart": func(s scenario, north *site) {
-		s.requests = newRequestDraw(1)
-		n := s.addNode("n1", north, "", g1.times(2)...)
-		n.capacity = usualCapacity
-		submit := func(gpus int, bid workload.Rate) {
-			spec := trainingJob(gpus, bid)
-			spec.Name, spec.Value.Currency = endlessPrefix+spec.Name, "USD"
-			spec.Run.Memory.Amount = 40 << 30
-			spec.Checkpoint.Grace = time.Second
-			s.submit(spec)
-		}
-		s.playFor(10 * time.Second)
-		s.services = append(s.services, &service{name: "chat", gpus: 1, min: 1, max: 1, memory: 8})
-		s.client.apply(s.services[0])
-		s.playFor(time.Minute)
-		submit(1, payingBid/4)
-		s.playFor(10 * time.Second)
-		small := s.addNode("n2", north, "", g2.times(2)...) // Beside it, the gang's reason does not name the replica.
-		small.capacity = usualCapacity
-		small.capacity.Memory /= 2
-		s.playFor(2 * time.Minute)
-		s.write(fmt.Sprintf(`{kind: Calendar, name: call, site: north, reduce: {to: 200W}, window: {hours: "20:00-21:00", notice: %s}}`, gridNotice))
-		s.addLimit(noticeLimit, 200)
-		s.playFor(10 * time.Second)
-		crashOnce(s.world, n)
-		submit(2, payingBid)
 	},
 	"a gang that cannot start keeps the rest of a guarantee from a job of lower priority": func(s scenario, north *site) {
 		s.addNode("n1", north, "", g1.times(2)...)

@@ -239,7 +239,7 @@ func (m *machine) mayStart(j *state.Job) bool {
 	if last.FailedOn() == m.n.id && m.n.w.wall() < j.NotBefore.Add(state.StrikeTTL) { // It avoids that node for a while.
 		return false
 	}
-	if m.n.w.exceedsBudgetOn(m.model, j) {
+	if m.n.w.exceedsBudgetOn(m.model, j) || m.isKeptFrom(j) {
 		return false
 	}
 	return m.kind == workload.GPU && m.takesJobs() && m.n.canRun(j.Spec) && !m.n.closedForFailures()

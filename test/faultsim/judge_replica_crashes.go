@@ -50,6 +50,30 @@ func (w *world) hangsBefore(replica state.Job) (hangs int) {
 
 // checkTakenGPUs judges a start on the GPUs of a replica that waits for its restart.
 func (w *world) checkTakenGPUs(taker *state.Job, taken state.Attempt) {
+	for _, j := range w.restartingReplicas(taker) {
+		last, _ := j.Current()
+		overlaps := slices.ContainsFunc(last.Devices, func(id workload.DeviceID) bool { return slices.Contains(taken.Devices, id) })
+		if !overlaps || w.hasRunSince(last, taker.ID) {
+			continue
+		}
+		w.cover["a restarting replica lost its GPUs"]++
+		if !w.couldPreempt(taker, &j) {
+			w.fail(ruleKeptGPUs, "job %d takes %v from replica %d; want only work that could have preempted it", taker.ID, last.Devices, j.ID)
+		}
+	}
+}
+
+// isKeptFrom reports whether ruleKeptGPUs forbids a job the machine.
+func (m *machine) isKeptFrom(taker *state.Job) bool {
+	w := m.n.w
+	return slices.ContainsFunc(w.restartingReplicas(taker), func(j state.Job) bool {
+		last, _ := j.Current()
+		return slices.Contains(last.Devices, m.device.ID) && !w.hasRunSince(last, taker.ID) && !w.couldPreempt(taker, &j)
+	})
+}
+
+// restartingReplicas lists the replicas of other services than a job's that keep their GPUs for a restart.
+func (w *world) restartingReplicas(taker *state.Job) (restarting []state.Job) {
 	for _, s := range w.services {
 		svc, _ := w.recordOf(s)
 		replicas := w.state.Replicas(svc)
@@ -57,17 +81,12 @@ func (w *world) checkTakenGPUs(taker *state.Job, taken state.Attempt) {
 			continue
 		}
 		for _, j := range replicas {
-			last, _ := j.Current()
-			overlaps := slices.ContainsFunc(last.Devices, func(id workload.DeviceID) bool { return slices.Contains(taken.Devices, id) })
-			if !overlaps || !w.awaitsRestart(j) || w.hasRunSince(last, taker.ID) {
-				continue
-			}
-			w.cover["a restarting replica lost its GPUs"]++
-			if !w.couldPreempt(taker, &j) {
-				w.fail(ruleKeptGPUs, "job %d takes %v from replica %d; want only work that could have preempted it", taker.ID, last.Devices, j.ID)
+			if w.awaitsRestart(j) {
+				restarting = append(restarting, j)
 			}
 		}
 	}
+	return restarting
 }
 
 // awaitsRestart reports whether a queued replica has exited, and was ready less than minKeep ago.
