@@ -48,6 +48,30 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.writeTarget(&target{targetSort: targetSorts[0], use: "mining", bound: 20}, "")
 		s.addEndless("default", 2, payingBid)
 	},
+	"an ASIC with a thin margin rests after its coin's price has swung": func(s scenario, north *site) {
+		north.price = constant(0.11)
+		s.publish("spot", "USD/kWh", 5*time.Minute, north.price)
+		s.write("{kind: Tariff, name: flat, currency: USD, feed: spot}")
+		prices := []float64{0.012, 0.048, 0.048, 0.096}
+		s.coins["BTC"].price = func(at time.Duration) float64 { return prices[min(int(at/(5*time.Minute)), len(prices)-1)] }
+		s.publish("btc", s.coins["BTC"].unit, 5*time.Minute, s.coins["BTC"].price)
+		s.addNode("n1", north, "", a1)
+		s.playFor(16 * time.Minute)
+	},
+	"no miner starts at a loss for a ceiling that stays out of reach": func(s scenario, north *site) {
+		north.price = constant(0.3)
+		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
+		s.write("{kind: Site, name: south, zone: UTC, tariff: flat, power: {cap: 1MW}}")
+		south := s.addSite("south")
+		south.price = north.price
+		s.write("{kind: Calendar, name: heat, site: south, floor: {power: 290W}}")
+		s.addLimit(floorLimit, 290)
+		s.limits[len(s.limits)-1].site = south
+		s.writeTarget(&target{targetSort: targetSorts[3], use: "training", ceiling: true, bound: 40}, "")
+		s.addNode("n1", south, "", g1)
+		s.addNode("n2", north, "", a1)
+		s.addEndless("default", 1, payingBid/3)
+	},
 	"no ASIC starts at a high loss to let own work under a ceiling": func(s scenario, north *site) {
 		north.price = constant(0.3)
 		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
