@@ -103,9 +103,10 @@ func (w *world) contenders() []*state.Job {
 }
 
 // mayYieldToAGang reports whether a stronger gang may hold the GPUs that a job lacks. A reason speaks of one place
-// alone, so a cap or a target elsewhere can hide such a hold.
+// alone, so a cap or a target elsewhere can hide such a hold. So can a low bid, where only a floor would start the job.
 func (w *world) mayYieldToAGang(j *state.Job) bool {
-	ofOnePlace := j.Reason.Code == workload.CodeCap || j.Reason.Code == workload.CodeTarget
+	code := j.Reason.Code
+	ofOnePlace := code == workload.CodeCap || code == workload.CodeTarget || (code == workload.CodePrice && len(w.floorGoals()) > 0)
 	return ofOnePlace && slices.ContainsFunc(w.state.JobIDs(), func(id workload.JobID) bool {
 		gang := w.state.Jobs.Ref(id)
 		return gang.Phase == workload.Queued && gang.Spec.Gang.GPUs > 1 && (gang.Spec.Value.Bid > j.Spec.Value.Bid || w.isOwnWork(j) && gang != j)
