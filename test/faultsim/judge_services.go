@@ -60,10 +60,10 @@ func (w *world) missingReplicas(svc state.Service) (waiting, dead int) {
 	return waiting, dead
 }
 
-// seemsToLoad reports whether a replica hung before an agent saw it ready. Nobody can tell that from a large model,
-// until the start's timeout.
+// seemsToLoad reports whether a replica hung or broke before an agent saw it ready. Nobody can tell that from a large
+// model, until the start's timeout.
 func (p *proc) seemsToLoad() bool {
-	return p.hung != 0 && !p.engine.monitor.Served() && p.n.w.now-p.began < workload.DefaultStartTimeout
+	return (p.hung != 0 || p.broken()) && !p.engine.monitor.Served() && p.n.w.now-p.began < workload.DefaultStartTimeout
 }
 
 // checkUpdate judges a command that stops replicas. A service may fall below its minimum only to free GPUs that
