@@ -96,12 +96,13 @@ type Monitor struct {
 // Observe takes a check, at a time of a steady clock. It returns the replica's status without its port.
 func (m *Monitor) Observe(c Check, now time.Duration) workload.ReplicaStatus {
 	held := m.holds
+	isFirst := m.last == nil                                      // The first sample may already count the work on its requests.
 	probing := c.Probe.reachesEngine() || m.probe.reachesEngine() // The metrics may lag by a check.
 	progressed := m.observeMetrics(c, probing, now) || c.Probe == ProbePassed
 	m.judged = m.last != nil && m.last.CountsSteps && c.Metrics != Failed || c.Probe == ProbeWaits
 	m.loaded = m.hasRequests(c)
 	m.holds = m.loaded || c.Probe == ProbeWaits
-	m.unanswered = !progressed && (m.unanswered || m.loaded && !held && c.Metrics == OK && (c.Sample.Load > 0 || c.Clients == Waiting))
+	m.unanswered = !progressed && (m.unanswered || m.loaded && !held && !isFirst && c.Metrics == OK && (c.Sample.Load > 0 || c.Clients == Waiting))
 	m.observeDoubt(c, progressed, now)
 	switch {
 	case progressed, !m.served, c.Ready == OK && (!m.judged || m.failures > 0 && !m.holds):

@@ -138,3 +138,16 @@ func TestAProbeIsNoUse(t *testing.T) {
 		}
 	}
 }
+
+// A request that is held at the first sample may have had all its steps before it.
+func TestOnlyALaterRequestWithoutProgressLeavesADoubt(t *testing.T) {
+	for want, loads := range map[string][]int64{"ready": {1, 0, 0}, "unproven": {0, 1, 0}} {
+		var m Monitor
+		for i, load := range loads {
+			m.Observe(Check{Ready: OK, Metrics: OK, Sample: Sample{load, []float64{7}, true}, Clients: Connected}, time.Duration(i)*time.Second)
+		}
+		if got := verdict(&m); got != want {
+			t.Errorf("loads %v: got %s, want %s", loads, got, want)
+		}
+	}
+}
