@@ -65,12 +65,12 @@ func (r *Round) TryUpdate(id workload.JobID, delay time.Duration, change func(*w
 	return r.decideWith(b.View, job, b.Now.Add(delay), b.Wall.Add(delay))
 }
 
-// decideWith decides the next round on a view in which job is new or replaced. If only the round after it would find
-// the job's victims, it returns that one.
+// decideWith decides the next round on a view in which job is new or replaced. If that starts nothing, and the round
+// after it would find the job's victims, it returns that one.
 func (r *Round) decideWith(v *state.View, job state.Job, now, wall workload.Instant) Submission {
 	first := r.decideOnce(v, job, now, wall)
 	b := first.Round.Board
-	if first.Starts() || len(b.active) == 0 || b.resources == nil || lackedPowerOrRoom(job.Reason.Code) {
+	if len(first.Round.startingJobs()) > 0 || len(b.active) == 0 || b.resources == nil || lackedPowerOrRoom(job.Reason.Code) {
 		return first
 	}
 	if job.Reason, _ = first.WhyWaits(); !lackedPowerOrRoom(job.Reason.Code) {
