@@ -381,7 +381,7 @@ func (q *queue) unanswered() []*kin {
 	for i := range q.kins {
 		k := &q.kins[i]
 		fresh := func(m member) bool {
-			return m.level != plain || !answered(m.entry.job.Reason.Code)
+			return m.level != plain || !answered(m.entry.job.Reason.Code) || q.mayAwaitRival(m.entry.job)
 		}
 		if slices.ContainsFunc(k.members[:k.asked], fresh) {
 			out = append(out, k)

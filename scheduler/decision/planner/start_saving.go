@@ -27,18 +27,31 @@ func whyKeptFor(j *state.Job) workload.Reason {
 // maxRetryWait is the longest that a job waits for another's back-off. It covers the first five failures.
 const maxRetryWait = 3 * time.Minute
 
+// returnWait is how long a preempted job goes before weaker ones, although no round has found it a place.
+const returnWait = 30 * time.Second
+
+// mayAwaitRival reports whether savingRule may be what a job waits for. The miners that start meanwhile get no dwell
+// against it.
+func (b *base) mayAwaitRival(j *state.Job) bool {
+	if j.Reason.Code != workload.CodeReserved {
+		return false
+	}
+	last, _ := j.Current()
+	return last.Preempted && b.Now < last.Ended.Add(maxRetryWait+returnWait)
+}
+
 // retriesSoon reports whether a queued job's back-off after a failure ends soon, and it may then preempt another.
 func (b *base) retriesSoon(j *state.Job) bool {
 	if j.Spec.Replica != nil && b.View.KeepsFailing(j) {
 		return false
 	}
-	return j.Failures > 0 && j.NotBefore <= b.Wall.Add(maxRetryWait)
+	return len(j.Attempts) > 0 && j.NotBefore <= b.Wall.Add(maxRetryWait)
 }
 
 // savingJobs holds the preempted or failed jobs that are about to ask for devices again.
 type savingJobs struct {
 	jobs []*state.Job
-	// blocked holds the queued jobs that outrank a job which is protected only while it starts.
+	// blocked holds the queued jobs that may preempt in one of the next rounds.
 	blocked []*state.Job
 	free    []int // free counts each class's devices without a job.
 	// covered holds those that will fit into the rest of their tenant's guarantee.
@@ -58,8 +71,8 @@ func newSaving(as *excluded, s *inventory, q *queue) (out savingJobs) {
 		}
 	}
 	out.jobs = append(out.jobs, s.retrying...)
-	out.blocked = q.blockedByStarts()
-	if out.jobs == nil && out.blocked == nil {
+	out.blocked = slices.Concat(q.blockedByStarts(), q.justPreempted())
+	if len(out.jobs)+len(out.blocked) == 0 {
 		return out
 	}
 	out.covered = q.coveredOnReturn(out.jobs)
@@ -87,6 +100,18 @@ func (q *queue) blockedByStarts() (blocked []*state.Job) {
 		}
 	}
 	return blocked
+}
+
+// justPreempted returns the head of each kind that has just been preempted. While the devices around it settle, one round may
+// refuse it, and the next find it a victim.
+func (q *queue) justPreempted() (jobs []*state.Job) {
+	for _, k := range q.kins {
+		head := k.members[0].entry.job
+		if last, _ := head.Current(); k.asked > 0 && last.Preempted && q.Now < last.Ended.Add(returnWait) {
+			jobs = append(jobs, head)
+		}
+	}
+	return jobs
 }
 
 // coveredOnReturn returns those of some saving jobs that their tenants' guarantees will cover once they queue again.

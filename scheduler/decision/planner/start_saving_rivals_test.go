@@ -21,7 +21,8 @@ func TestAVictimWaitsOnlyForARivalThatRetriesSoonAndNeedsItsGPU(t *testing.T) {
 	}{
 		"the longest back-off":     {backsOff(maxRetryWait), workload.Queued},
 		"a longer one":             {backsOff(maxRetryWait + time.Millisecond), workload.Active},
-		"a start time, no failure": {func(_ *world, j *state.Job) { j.Failures = 0 }, workload.Active},
+		"a start time, no attempt": {func(_ *world, j *state.Job) { j.Failures, j.Attempts = 0, nil }, workload.Active},
+		"a fault of its node":      {func(_ *world, j *state.Job) { j.Failures = 0 }, workload.Queued},
 		"an equal bid":             {func(_ *world, j *state.Job) { j.Spec.Value.Bid = 1e6 }, workload.Active},
 		"an equal bid, guaranteed": {func(_ *world, j *state.Job) {
 			j.Spec.Value.Bid = 1e6
@@ -150,4 +151,20 @@ func TestAVictimWaitsForAReplicaThatRetriesUnlessThatKeepsFailing(t *testing.T) 
 	expect.Equal(t, "after one exit", w.composed().retrying, []*state.Job{w.s.Jobs.Ref(replica)})
 	w.patchJob(replica, func(j *state.Job) { j.Failures = 5 })
 	expect.Equal(t, "after five", w.composed().retrying, nil)
+}
+
+// The cap stops both jobs, and then leaves room for the narrow one alone.
+func TestAVictimWaitsAWhileForAStrongerOneUnderACap(t *testing.T) {
+	w := worldOfG1(t, 3)
+	cheap := w.startNow(1, "1", savesOften)
+	w.startNow(2, "9", savesOften)
+	w.set(northHaving("power: {cap: 100W}"))
+	w.run()
+	w.run()
+	w.set(northHaving("power: {cap: 400W}"))
+	w.run()
+	w.wantJob(cheap, workload.Queued, workload.CodeReserved)
+	w.pass(returnWait)
+	w.run()
+	w.wantPhase(workload.Active, cheap)
 }
