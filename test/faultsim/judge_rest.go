@@ -77,8 +77,12 @@ func (w *world) surroundings() (text string) {
 		text += fmt.Sprint(s.price(w.now))
 	}
 	ended := slices.DeleteFunc(slices.Clone(w.state.JobIDs()), func(id workload.JobID) bool { return !w.state.Jobs.Ref(id).Phase.Final() })
+	exits := 0
+	for _, j := range w.state.Jobs.Refs() { // No plan makes a job exit by itself. The order does not matter for a sum.
+		exits += j.Failures
+	}
 	monthEnds := w.restOfMonth() <= time.Minute // Jobs stop in time to save before the next month's demand charge begins.
-	return text + fmt.Sprint(ended, w.month(), monthEnds)
+	return text + fmt.Sprint(ended, exits, w.month(), monthEnds)
 }
 
 // checkPreemptions holds ruleCycles once the faults are over.
