@@ -102,9 +102,12 @@ func (q *queue) blockedByStarts() (blocked []*state.Job) {
 	return blocked
 }
 
-// justPreempted returns the head of each kind that has just been preempted. While the devices around it settle, one round may
-// refuse it, and the next find it a victim.
+// justPreempted returns the head of each kind that has just been preempted. A target may refuse it in one round, and
+// let it preempt in the next.
 func (q *queue) justPreempted() (jobs []*state.Job) {
+	if q.Policy.Count(config.KindTarget) == 0 {
+		return nil
+	}
 	for _, k := range q.kins {
 		head := k.members[0].entry.job
 		if last, _ := head.Current(); k.asked > 0 && last.Preempted && q.Now < last.Ended.Add(returnWait) {

@@ -154,8 +154,8 @@ func TestAVictimWaitsForAReplicaThatRetriesUnlessThatKeepsFailing(t *testing.T) 
 }
 
 // The cap stops both jobs, and then leaves room for the narrow one alone.
-func TestAVictimWaitsAWhileForAStrongerOneUnderACap(t *testing.T) {
-	w := worldOfG1(t, 3)
+func TestAVictimWaitsAWhileForAStrongerOneUnderATarget(t *testing.T) {
+	w := worldOfG1(t, 3, targetHaving("use: training, measure: devices, max: 9 GPUs"))
 	cheap := w.startNow(1, "1", savesOften)
 	w.startNow(2, "9", savesOften)
 	w.set(northHaving("power: {cap: 100W}"))
