@@ -76,7 +76,7 @@ func dueCopies(v *state.View, now Now) (ids []workload.JobID) {
 	})
 	open := map[sender]int{}
 	for _, u := range v.Data.Uploads { // The loop only counts.
-		if u.Job != 0 {
+		if u.Job != 0 && !u.Rewrites { // A rewrite has no sending node.
 			open[sender{u.Tenant, u.Copy.Parts[0].Node}]++
 		}
 	}

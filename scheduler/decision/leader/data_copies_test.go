@@ -24,4 +24,7 @@ func TestRunningJobsDelayNoEndedJobsCopy(t *testing.T) {
 		s.Jobs.Put(id, j)
 	}
 	expect.Equal(t, "the copies that begin", dueCopies(s.View(), Now{Real: 1000}), []workload.JobID{5, 9, 8, 7})
+
+	s.Data.Uploads = map[string]state.Upload{"of job 10": {Job: 10, Rewrites: true}}
+	expect.Equal(t, "the copies that begin beside a server's rewrite", dueCopies(s.View(), Now{Real: 1000}), []workload.JobID{5, 9, 8, 7})
 }
