@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -156,6 +157,9 @@ func (h *home) environ(extra ...string) []string {
 		"GORACE=log_path=" + h.path("race") + " exitcode=66 atexit_sleep_ms=20"}, extra...)
 }
 
+// recoveredPanic matches a panic that a server has survived. A test may well pass in spite of it.
+var recoveredPanic = regexp.MustCompile(`msg="recovered from a panic".*`)
+
 func (h *home) close() {
 	sandbox.EndAll(h.dir)
 	h.mu.Lock()
@@ -163,6 +167,9 @@ func (h *home) close() {
 	h.mu.Unlock()
 	for _, p := range procs {
 		<-p.done
+		if line := recoveredPanic.FindString(p.log()); line != "" {
+			h.t.Errorf("%s has logged %s, want no panic", p.name, line)
+		}
 	}
 	races, _ := filepath.Glob(h.path("race.*"))
 	for _, file := range races {
