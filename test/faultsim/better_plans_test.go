@@ -129,3 +129,15 @@ func TestAnASICThatCannotStartStillKeepsAMarginUnderACurtailment(t *testing.T) {
 		}
 	}
 }
+
+// A missed floor takes any job that brings it closer, however little.
+func TestAJobThatPaysNextToNothingStillTakesAMinersGPUForAFloorOnRevenue(t *testing.T) {
+	s := playUntilItStands(t, true, func(s scenario, north *site) {
+		s.writeTarget(&target{targetSort: targetSorts[3], use: "training", bound: 20}, "")
+		s.addNode("n1", north, "", g1.times(2)...)
+		s.addEndless("default", 1, 1)
+	})
+	if got := s.miners(); got != 1 {
+		t.Errorf("got %d miners, want 1; if both GPUs mine, Sluice is repaired and this test must expect that", got)
+	}
+}
