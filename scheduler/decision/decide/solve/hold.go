@@ -176,6 +176,12 @@ func (s *state) letIn(d *decide.Duals, asked func(job int) bool) bool {
 			now.Class[c] = 0
 		}
 	}
+	least := in.leastWatts(waiting)
+	for z, limit := range in.capZ {
+		if s.usedW[z]+least <= limit { // The price may be that of a miner which does not fit.
+			now.Zone[z] = 0
+		}
+	}
 	in.repair(&now)
 	bills := in.billsAt(&now)
 	for i := range in.kinds[1:] {
@@ -193,4 +199,15 @@ func (s *state) letIn(d *decide.Duals, asked func(job int) bool) bool {
 		}) || some
 	}
 	return some
+}
+
+// leastWatts returns the least that an offer of some jobs adds to the draw.
+func (in *instance) leastWatts(jobs []int) int64 {
+	least := int64(math.MaxInt32)
+	for _, j := range jobs {
+		for f := in.offLo[j]; f < in.offLo[j+1]; f++ {
+			least = min(least, in.offW[f])
+		}
+	}
+	return least
 }

@@ -159,3 +159,39 @@ func TestOnlyAMinerThatPaysAndLacksPowerStartsASearchOfMixes(t *testing.T) {
 		expect.Equal(t, name, s.capKeepsMinerOut(), c.want)
 	}
 }
+
+// Energy becomes cheap at a second site, while the first keeps the plan that comes nearest to its floor.
+func TestAMissedFloorKeepsNoMinerOfAnotherSiteAtRest(t *testing.T) {
+	for seed := range testenv.Size[uint64](30, 200) {
+		p := floorUnderACap(2*seed + 1)
+		p.Rows[0].Zones, p.Rows[0].Limit = []int{0}, 2*p.Zones[0].CapW
+		p.Zones = append(p.Zones, decide.Zone{Parent: decide.None, CapW: -1, EnergyMicroPerKWh: 900_000})
+		p.Mining = append(p.Mining, decide.MiningCell{Class: len(p.Classes), GrossMicroPerHour: 100_000, WattsMeter: 300})
+		p.Classes = append(p.Classes, decide.Class{Zone: 1, Devices: 2, IdleWatts: 20})
+		_, warm := Solve(&p, nil, decide.Budget{})
+		p.Zones[1].EnergyMicroPerKWh = 10_000
+		r, _ := Solve(&p, warm, decide.Budget{})
+		mustVerify(t, &p, &r)
+		if got := r.Plan.Cells[len(p.Mining)-1].Enter; got != 2 {
+			t.Errorf("seed %d: got %d miners at the second site, want 2", seed, got)
+		}
+	}
+}
+
+// The cap carries one ASIC. A part of the second sets the price of power, which the job does not pay.
+func TestAJobGetsTheWattsThatNoMinerCanUse(t *testing.T) {
+	for spare, want := range map[int64]int{299: decide.None, 300: 0} {
+		p := decide.Problem{Tenants: 1, Coins: 1, Policy: decide.Policy{HorizonMinutes: 60}}
+		p.Zones = []decide.Zone{{Parent: decide.None, CapW: 4000 + spare, EnergyMicroPerKWh: 300_000}}
+		p.Classes = []decide.Class{{Devices: 2}, {Devices: 8, Trainable: true}}
+		p.Mining = []decide.MiningCell{{GrossMicroPerHour: 1_500_000, WattsMeter: 4000}}
+		p.Jobs = []decide.Job{{Current: decide.None}}
+		p.Offers = []decide.Offer{{Class: 1, Width: 1, NetMicroPerHour: 95_000, WattsMeter: 300}}
+		_, warm := Solve(&p, nil, Quick)
+		r, _ := Solve(&p, warm, decide.Budget{})
+		mustVerify(t, &p, &r)
+		if got := r.Plan.Jobs[0]; got != want {
+			t.Errorf("with %d W to spare: got the offer %d, want %d", spare, got, want)
+		}
+	}
+}

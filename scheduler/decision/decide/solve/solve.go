@@ -121,8 +121,9 @@ func fresh(in *instance, w *start, b decide.Budget) (decide.Result, *Warm) {
 	} else {
 		l.s.dropNeedlessStarts()
 	}
-	if !complete && !l.enough { // A gang that does not fit can raise a class's price above the value of a job that does.
+	if !complete { // Work that does not fit can raise the price of a class or of power above the value of a job that does.
 		l.s.letIn(new(l.g.duals()), func(int) bool { return true })
+		l.s.fill(nil) // The last round's plan may have won by its targets alone.
 	}
 	l.s.compactSpans()
 	l.s.firstComeFirst()
