@@ -24,6 +24,52 @@ var conflicts = map[string]func(s scenario, north *site){
 			s.t.Errorf("got %d GPUs in jobs, want 2", got)
 		}
 	},
+	"a guaranteed job in the watts that a second ASIC cannot use": func(s scenario, north *site) {
+		north.price = constant(0.3)
+		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
+		s.setPower("cap: 5100W")
+		s.addLimit(capLimit, 5100)
+		s.addNode("n1", north, "", g1.times(7)...)
+		s.addNode("n2", north, "", a2, a2)
+		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU}")
+		s.guarantees["lab"] = 1
+		s.addEndless("lab", 1, 2000)
+	},
+	"a guaranteed job under a ceiling that only an ASIC beyond a demand charge offsets": func(s scenario, north *site) {
+		s.coins["BTC"].price = constant(0.012)
+		s.publish("btc", s.coins["BTC"].unit, time.Hour, s.coins["BTC"].price)
+		s.setPower("cap: 458W")
+		s.addLimit(capLimit, 458)
+		s.write("{kind: Tariff, name: south, currency: USD, bands: [{price: 0.02 USD/kWh}], charges: [{price: 400 USD/kW, peak: 5m}]}")
+		s.write("{kind: Site, name: south, zone: UTC, tariff: south, power: {cap: 1MW}}")
+		south := s.addSite("south")
+		south.price, south.peakPrice = constant(0.02), 400
+		s.writeTarget(&target{targetSort: targetSorts[3], use: "training", ceiling: true, bound: 60}, "")
+		s.addNode("n1", north, "", g1.times(2)...)
+		s.addNode("n2", south, "", a1)
+		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU}")
+		s.guarantees["lab"] = 1
+		s.addEndless("lab", 1, 2000)
+		s.playFor(time.Minute)
+		if got := s.gpusOf("lab"); got != 1 {
+			s.t.Errorf("got %d GPUs in jobs, want 1", got)
+		}
+	},
+	"a missed floor at one site, and energy that becomes cheap at another": func(s scenario, north *site) {
+		s.setPower("cap: 1500W")
+		s.addLimit(capLimit, 1500)
+		s.write("{kind: Calendar, name: heat, site: north, floor: {power: 1500W}}")
+		s.addLimit(floorLimit, 1500)
+		s.write("{kind: Tariff, name: south, currency: USD, feed: south}")
+		s.write("{kind: Site, name: south, zone: UTC, tariff: south, power: {cap: 1MW}}")
+		south := s.addSite("south")
+		south.price = func(at time.Duration) float64 { return valueIf(at < 5*time.Minute, 0.9, 0.02) }
+		s.publish("south", "USD/kWh", 5*time.Minute, south.price)
+		s.addNode("n1", north, "", g1.times(4)...)
+		s.addNode("n2", north, "", g2.times(4)...)
+		s.addNode("n3", south, "", g1.times(2)...)
+		s.playFor(6 * time.Minute)
+	},
 	"a cheap job between an ASIC and own work of low priority": func(s scenario, north *site) {
 		s.coins["BTC"].price = constant(0.096)
 		s.publish("btc", s.coins["BTC"].unit, time.Hour, s.coins["BTC"].price)

@@ -11,8 +11,9 @@ import (
 var passes = [][]pass{
 	{(*Round).weighExchanges},
 	{(*Round).avoidLeavingDevices, (*Round).keepDwell, (*Round).leaveRoomForFirstRests},
-	{(*Round).keepGuarantees, (*Round).offsetCeilings, (*Round).weighOffers, (*Round).weighPeaks,
+	{(*Round).keepGuarantees, (*Round).weighOffers, (*Round).weighPeaks,
 		(*Round).choosePaces, (*Round).keepReplicas, (*Round).leaveRoomForOverdraw},
+	{(*Round).offsetCeilings},
 	{(*Round).fitMeasuredJobs},
 	{(*Round).putTargetsFirst},
 	{(*Round).checkStops},
