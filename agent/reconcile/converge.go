@@ -46,7 +46,7 @@ func (s *step) converge() {
 	s.stopUnwanted(assignments, granted)
 	s.shed()
 	// 3. Keep, free and start.
-	for a := range hostedFirst(granted) {
+	for a := range hostedFirst(s.failedMinersLast(granted)) {
 		s.serve(a, granted)
 	}
 	s.forgetImages(granted)

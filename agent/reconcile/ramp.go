@@ -59,6 +59,17 @@ func hostedFirst(list []workload.Assignment) iter.Seq[workload.Assignment] {
 	}
 }
 
+// failedMinersLast moves the miners that have failed to the end, or their restarts could take every turn of a slow ramp.
+func (s *step) failedMinersLast(list []workload.Assignment) []workload.Assignment {
+	if len(s.waits) == 0 {
+		return list
+	}
+	failed := func(a workload.Assignment) bool { return a.Mine != nil && s.waits[a.Device].failures > 0 }
+	return slices.SortedStableFunc(slices.Values(list), func(a, b workload.Assignment) int {
+		return workload.CompareBool(failed(a), failed(b))
+	})
+}
+
 // spendRamp takes watts from the ramp's current turn, or marks the device as waiting.
 func (s *step) spendRamp(d workload.DeviceID, watts workload.BoardWatts) bool {
 	r := s.Plan.Ramp
