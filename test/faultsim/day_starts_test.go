@@ -131,3 +131,31 @@ func (a *switchAudit) steadyNet(m *machine, work state.Work) float64 {
 	income := a.gross(work.Coin, steady.rate*miner.speed) * (1 - miner.fee) * (1 - a.pools[work.Pool].fee)
 	return income - steady.watts*m.n.site.pue/1000*m.n.site.price(a.now)
 }
+
+func TestAStartThatANodesSilenceInterruptsGivesNoShortWarmup(t *testing.T) {
+	s := newScenario(t, 1)
+	s.write(realMiners)
+	n := s.addNode("n1", s.north("cap: 1MW"), "", a2)
+	s.start()
+	s.playFor(30 * time.Second)
+	n.cutFor(time.Minute)
+	moveLeadership(s.world, n) // The new leader has not seen the start.
+	s.playFor(10 * time.Minute)
+	got, known := s.state.Warmups.Find(market.WarmupKey{Model: a2.name, Algorithm: "sha256d"})
+	if known && got < a2.warmUp-leader.DrawsEvery {
+		t.Errorf("got the warm-up %s, want none or %s", got, a2.warmUp)
+	}
+}
+
+func TestAMinerThatKeepsExitingLeavesTheRampsTurnsToOthers(t *testing.T) {
+	s := newScenario(t, 1)
+	s.write(realMiners)
+	n := s.addNode("n1", s.north("cap: 1MW, ramp: 200W/min"), "", g1.times(2)...)
+	s.start()
+	first, second := n.machines[0], n.machines[1]
+	farm{scenario: s, node: n}.crash(func(m *machine) bool { return m == first })
+	s.playFor(4 * time.Minute)
+	if !second.busy() {
+		t.Errorf("got %s at rest after %d starts of %s, want it to mine", second.device.ID, first.starts, first.device.ID)
+	}
+}

@@ -76,7 +76,7 @@ func (w *warmups) followNewStarts(v *state.View, devices []*state.Device, now wo
 	rater := v.Rater(v.Policy)
 	for _, d := range devices {
 		id := d.ID
-		if !justStarted(d, now) || !measurable(d, now) || w.starts[id] != nil {
+		if !justStarted(d, now) || d.FoundMining || !measurable(d, now) || w.starts[id] != nil {
 			continue
 		}
 		key := rater.Rate(d).WarmupKey(d.Work.Coin, d.Work.Miner)

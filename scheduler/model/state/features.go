@@ -211,6 +211,7 @@ const (
 
 	FeatureNodePeakDraw Feature = Version17 // An attempt's peak draw is that of the node on which it draws most.
 	FeatureReorders     Feature = Version17 // A miner's failure records that a new order has followed it.
+	FeatureFoundMiners  Feature = Version17 // A device records that its node has returned with the miner running.
 	FeatureUnseenSpares Feature = Version17 // Unseen work pays the fee of the pool for which the device worked last.
 
 	FeatureOutages              Feature = Version17 // The log records the times in which the cluster had no leader.

@@ -209,6 +209,8 @@ type Device struct {
 	Hashing *Hashing `json:"hashing,omitempty"`
 	// NodeWatts is its share of its node's own draw, as measured since then. It is 0 without a meter.
 	NodeWatts workload.BoardWatts `json:"node_watts,omitempty"`
+	// FoundMining says that its node returned with the miner running, so that Since is not the miner's start.
+	FoundMining bool `json:"found_mining,omitempty"`
 
 	Assigned   workload.Use     `json:"assigned"`
 	Epoch      workload.Epoch   `json:"epoch"`
