@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -132,18 +133,23 @@ func (a *switchAudit) steadyNet(m *machine, work state.Work) float64 {
 	return income - steady.watts*m.n.site.pue/1000*m.n.site.price(a.now)
 }
 
-func TestAStartThatANodesSilenceInterruptsGivesNoShortWarmup(t *testing.T) {
-	s := newScenario(t, 1)
-	s.write(realMiners)
-	n := s.addNode("n1", s.north("cap: 1MW"), "", a2)
-	s.start()
-	s.playFor(30 * time.Second)
-	n.cutFor(time.Minute)
-	moveLeadership(s.world, n) // The new leader has not seen the start.
-	s.playFor(10 * time.Minute)
-	got, known := s.state.Warmups.Find(market.WarmupKey{Model: a2.name, Algorithm: "sha256d"})
-	if known && got < a2.warmUp-leader.DrawsEvery {
-		t.Errorf("got the warm-up %s, want none or %s", got, a2.warmUp)
+func TestAStartThatNoLeaderSawGivesNoShortWarmup(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		s := newScenario(t, 1)
+		s.write(realMiners)
+		n := s.addNode("n1", s.north("cap: 1MW"), "", a2)
+		s.start()
+		s.playFor(30 * time.Second)
+		n.cutFor(90 * time.Second)
+		moveLeadership(s.world, n)
+		if restarts { // The node reports that when it returns.
+			n.machines[0].proc.end(1, reconcile.CauseSelf)
+		}
+		s.playFor(10 * time.Minute)
+		got, known := s.state.Warmups.Find(market.WarmupKey{Model: a2.name, Algorithm: "sha256d"})
+		if known && got < a2.warmUp-leader.DrawsEvery {
+			t.Errorf("with a restart %t: got the warm-up %s, want none or %s", restarts, got, a2.warmUp)
+		}
 	}
 }
 

@@ -76,7 +76,7 @@ func (w *warmups) followNewStarts(v *state.View, devices []*state.Device, now wo
 	rater := v.Rater(v.Policy)
 	for _, d := range devices {
 		id := d.ID
-		if !justStarted(d, now) || d.FoundMining || !measurable(d, now) || w.starts[id] != nil {
+		if !justStarted(d, now) || !measurable(d, now) || w.starts[id] != nil || mayBeReportedLate(v, d) {
 			continue
 		}
 		key := rater.Rate(d).WarmupKey(d.Work.Coin, d.Work.Miner)
@@ -90,6 +90,11 @@ func (w *warmups) followNewStarts(v *state.View, devices []*state.Device, now wo
 // justStarted reports whether a real device began to mine within the last two rounds of samples.
 func justStarted(d *state.Device, now workload.Instant) bool {
 	return d.Use.Kind == workload.Mining && now.Sub(d.Since) < 2*DrawsEvery && !d.Sim && d.Settled()
+}
+
+// mayBeReportedLate reports whether a device's node has lost touch since the order, so that Since may be later than the start.
+func mayBeReportedLate(v *state.View, d *state.Device) bool {
+	return uint64(d.Epoch) < v.Nodes.At(d.Node).Registered
 }
 
 // finish adds a start to the recent ones. It returns their median if the log holds a clearly different figure.

@@ -379,7 +379,6 @@ func (s *State) put(d Device) {
 	}
 	if !seen || old.Use != d.Use || old.worksForOwner() != d.worksForOwner() {
 		d.Since, d.Draw, d.NodeWatts, d.Hashing, d.Recharged = s.At, 0, 0, nil, 0
-		d.FoundMining = d.Use.Kind == workload.Mining && old.Use.Kind == workload.Unknown && s.Has(FeatureFoundMiners)
 	} else if old.Work.Rate != d.Work.Rate && s.Has(FeatureRecharges) {
 		d.Recharged = s.At
 	}

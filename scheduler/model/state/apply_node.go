@@ -29,6 +29,9 @@ func (s *State) applyNode(c NodeRegistered) Result {
 		Version: c.Version, Address: c.Address, Sim: c.Sim, LastSeq: old.LastSeq, Devices: slices.Clone(old.Devices), Drivers: c.Drivers, Paces: c.Paces, Machine: c.Machine, Touched: s.Index}
 	node.Host, node.Agent = c.Host, c.Agent
 	node.Abilities = c.Abilities
+	if s.Has(FeatureRegistrations) {
+		node.Registered = s.Index
+	}
 	node.inherit(old)
 	if node.Agent.Has(FeatureStoredFiles) { // An older agent would never reopen a full share.
 		node.Shares, node.Forgotten, node.Shortage = old.Shares, old.Forgotten, old.Shortage

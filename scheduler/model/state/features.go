@@ -211,7 +211,6 @@ const (
 
 	FeatureNodePeakDraw Feature = Version17 // An attempt's peak draw is that of the node on which it draws most.
 	FeatureReorders     Feature = Version17 // A miner's failure records that a new order has followed it.
-	FeatureFoundMiners  Feature = Version17 // A device records that its node has returned with the miner running.
 	FeatureUnseenSpares Feature = Version17 // Unseen work pays the fee of the pool for which the device worked last.
 
 	FeatureOutages              Feature = Version17 // The log records the times in which the cluster had no leader.
@@ -221,6 +220,7 @@ const (
 	FeaturePriceEdits         Feature = Version17 // A user's edit of a price ends the dwell of parked devices.
 	FeatureCompletedRepricing Feature = Version17 // The leader logs when it has made all corrections of a backdating.
 	FeatureLastHeard          Feature = Version17 // The books stop counting a silent node's devices when it was last heard.
+	FeatureRegistrations      Feature = Version17 // A node records its last registration.
 	FeatureWrittenSlots       Feature = Version17 // The log knows whether an agent has written an ASIC's pools.
 
 	FeatureRestorePoints Feature = Version17 // A copied checkpoint counts once the job's folder has followed it, and pauses can be turned off.

@@ -191,6 +191,8 @@ type Node struct {
 	Shortage  workload.DiskShortage `json:"shortage,omitzero"`
 	// Touched is the log index of the last change to the node's orders.
 	Touched uint64 `json:"touched"`
+	// Registered is the log index of its last registration. It may have carried out earlier orders long before the log says so.
+	Registered uint64 `json:"registered,omitempty"`
 }
 
 // Device is one device, what it does (Use) and what it is ordered to do
@@ -209,8 +211,6 @@ type Device struct {
 	Hashing *Hashing `json:"hashing,omitempty"`
 	// NodeWatts is its share of its node's own draw, as measured since then. It is 0 without a meter.
 	NodeWatts workload.BoardWatts `json:"node_watts,omitempty"`
-	// FoundMining says that its node returned with the miner running, so that Since is not the miner's start.
-	FoundMining bool `json:"found_mining,omitempty"`
 
 	Assigned   workload.Use     `json:"assigned"`
 	Epoch      workload.Epoch   `json:"epoch"`
