@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
 	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
@@ -26,6 +27,8 @@ type boardBench struct {
 	leader *leader
 	dir    string
 	stop   func()
+	// drivers are those of the running agent.
+	drivers []device.Driver
 }
 
 var boardHosts = []string{"127.16.0.1", "127.16.0.2", "127.16.0.3"}
@@ -38,6 +41,7 @@ func (b *boardBench) start(login control.Login) {
 		miners.Targets = append(miners.Targets, netip.MustParseAddr(host))
 	}
 	c.Drivers = fleet.Start(miners).Drivers()
+	b.drivers = c.Drivers
 	c.Maintenance.DiscoverEvery = 100 * time.Millisecond
 	a, err := New(c)
 	expect.NoError(b.t, err)
@@ -49,6 +53,16 @@ func (b *boardBench) start(login control.Login) {
 		expect.NoError(b.t, <-done)
 		a.Close()
 	}
+}
+
+// awaitSilence waits until the agent has missed a board. A real leader accepts no replacement before that.
+func (b *boardBench) awaitSilence(uuid string) {
+	b.t.Helper()
+	answers := func(d device.Driver) bool {
+		_, err := d.Sample(b.t.Context(), uuid)
+		return err == nil
+	}
+	wait.Until(b.t, uuid+" is silent", func() bool { return !slices.ContainsFunc(b.drivers, answers) })
 }
 
 // awaitHello waits for a session whose first message has these devices, as id=uuid. It ignores those that are gone.
@@ -84,6 +98,7 @@ func TestANewBoardTakesItsMachinesSlot(t *testing.T) {
 			defer func() { b.stop() }()
 			b.awaitHello("n1/0=" + old.UUID())
 			b.Plug(boardHosts[0], nil)
+			b.awaitSilence(old.UUID())
 			oldBoardsID := "n1/1"
 			if connectedFirst {
 				b.Plug(boardHosts[1], next)
