@@ -81,6 +81,39 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.addEndless("default", 1, payingBid)
 		s.addEndless("default", 1, 0)
 	},
+	"a target stops no guaranteed job while a lower rank backs off": func(s scenario, north *site) {
+		s.addNode("n1", north, "", g1.times(4)...)
+		s.write("{kind: Tenant, name: default}")
+		s.write("{kind: Tenant, name: lab, guarantee: 3 GPU}")
+		s.guarantees["lab"] = 3
+		s.writeTarget(&target{targetSort: targetSorts[4], use: "tenant/default", bound: 60}, "")
+		s.addEndless("lab", 2, 2000)
+		s.addEndless("lab", 1, 2000)
+		s.playFor(time.Minute)
+		s.addNode("n2", north, "", g2.times(2)...)
+		s.playFor(time.Minute)
+		s.addEndless("default", 1, payingBid/3)
+		s.playFor(10 * time.Second)
+		spec := trainingJob(2, 6*payingBid) // It preempts the job before it, which resumes on n1.
+		spec.Name, spec.Value.Currency, spec.Gang.Models = endlessPrefix+spec.Name, "USD", []workload.ModelName{"g2"}
+		s.submit(spec)
+		s.addEndless("default", 3, payingBid/3)
+	},
+	"a guaranteed job waits while a borrowing one fills its tenant's limit and keeps a floor": func(s scenario, north *site) {
+		north.price = constant(0.3)
+		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
+		s.addNode("n1", north, "", g2.times(4)...)
+		s.addNode("n2", north, "", g2.times(3)...)
+		s.write("{kind: Calendar, name: heat, site: north, floor: {power: 2870W}}")
+		s.addLimit(floorLimit, 2870)
+		s.write("{kind: Tenant, name: lab, guarantee: 3 GPU, borrow: 2 GPU}")
+		s.guarantees["lab"], s.quotas["lab"] = 3, 5
+		s.addEndless("lab", 1, 2000)
+		s.addEndless("lab", 4, 40_000)
+		s.addNode("n3", north, "", a1)
+		s.playFor(10 * time.Minute)
+		s.addEndless("lab", 1, 2000)
+	},
 }
 
 func TestBetterPlansAreStillMissed(t *testing.T) {
@@ -139,5 +172,36 @@ func TestAJobThatPaysNextToNothingStillTakesAMinersGPUForAFloorOnRevenue(t *test
 	})
 	if got := s.miners(); got != 1 {
 		t.Errorf("got %d miners, want 1; if both GPUs mine, Sluice is repaired and this test must expect that", got)
+	}
+}
+
+// A share of revenue parks no miner, so the job waits. A demand charge parks one, and that plan then wins by the job's pay.
+func TestOnlyADemandChargeStillParksAnASICToLetAJobPastACoinsShare(t *testing.T) {
+	for _, test := range []struct {
+		name, charges        string
+		wantGPUs, wantMiners int
+	}{
+		{"no charge", "", 0, 7},
+		{"a demand charge", ", charges: [{price: 40 USD/kW, peak: 5m}]", 2, 4},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			s := newScenario(t, 1)
+			s.write("{kind: Cluster, name: default, currency: USD, minDwell: 5s, maxGrace: 10s}")
+			s.write(realMiners)
+			north := s.north("cap: 1MW")
+			s.addNode("n1", north, "", g1.times(5)...)
+			s.addNode("n2", north, "", a1.times(2)...)
+			s.start()
+			s.writeTarget(&target{targetSort: targetSorts[3], use: "coin/KAS", bound: 20}, "")
+			s.playFor(10 * time.Minute)
+			s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.04 USD/kWh}]" + test.charges + "}")
+			s.playFor(6 * time.Minute)
+			s.addEndless("default", 2, payingBid)
+			s.playFor(5 * time.Minute)
+			if gpus, miners := s.gpusOf("default"), s.miners(); gpus != test.wantGPUs || miners != test.wantMiners {
+				t.Errorf("got %d GPUs in jobs and %d miners, want %d and %d; if the job always runs, Sluice is repaired",
+					gpus, miners, test.wantGPUs, test.wantMiners)
+			}
+		})
 	}
 }
