@@ -25,8 +25,8 @@ func PlaceJob(r *planner.Round, v *state.View, spec workload.Spec, now, wall wor
 	s := r.TrySubmit(v, spec, now, wall, waived...)
 	p, found := s.Place()
 	p.StartsBy = now
-	if !s.Starts() {
-		why, expected := Wait(s)
+	if out := s.Settle(); len(out.Devices) == 0 {
+		why, expected := Wait(out.Submission)
 		p.Waits, p.StartsBy = why, expected.Start
 	}
 	if !found {
