@@ -2,11 +2,13 @@ package faultsim
 
 import (
 	"fmt"
+	"math"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -186,5 +188,25 @@ func TestTimeThatASilentNodeLosesTakesItsOwnPrice(t *testing.T) {
 	s.playFor(40 * time.Second)
 	if got := cost(); got > before {
 		t.Errorf("got a cost of %d after the loss of power, want at most the %d before it", got, before)
+	}
+}
+
+func TestUnseenWorkInACoinsFirstHourTakesTheMeanPriceSoFar(t *testing.T) {
+	s, m := newBookedGPU(t)
+	s.playFor(3 * time.Minute)
+	income, _ := m.margin("KAS")
+	m.n.cutFor(3 * time.Minute)
+	s.playFor(170 * time.Second)
+	s.publish("kas", s.coins["KAS"].unit, 24*time.Hour, constant(s.coins["KAS"].price(0)/4))
+	s.playFor(time.Minute)
+	var unseen ledger.Interval
+	for _, iv := range m.history() {
+		if s.spanOf(iv).has(7 * time.Minute) {
+			unseen = iv
+		}
+	}
+	want := 1e6 * income * unseen.To.Sub(unseen.From).Hours()
+	if got := float64(unseen.Booked.Revenue); want == 0 || math.Abs(got-want) > want/10 {
+		t.Errorf("got %.0f millionths for %s, want about %.0f", got, s.describeInterval(unseen), want)
 	}
 }

@@ -65,6 +65,18 @@ func (b *Book) SetYield(coin workload.CoinName, price workload.Hashprice, known 
 	b.Yields[coin] = y
 }
 
+// AddCoin records that a new coin had no price in the hour so far. The rest of the hour then gives it a mean price.
+func (b *Book) AddCoin(coin workload.CoinName) {
+	if _, seen := b.Yields[coin]; seen {
+		return
+	}
+	var y Yield
+	if i, begun := b.hourIndex(hourOf(b.At)); begun {
+		y.Unknown = b.Hours[i].Millis
+	}
+	b.Yields[coin] = y
+}
+
 // KeepFormerYield records the price that SetYield has just replaced. SetUnknownSince needs it to take back recent work.
 func (b *Book) KeepFormerYield(coin workload.CoinName, before Yield) {
 	y := b.Yields[coin]

@@ -357,6 +357,9 @@ func (s *State) refreshYields() {
 		case !ok: // a price that went stale keeps its last value, marked
 			price = s.Book.Yields[coin].Now
 		}
+		if s.Has(FeatureFirstYields) {
+			s.Book.AddCoin(coin)
+		}
 		before := s.Book.Yields[coin]
 		s.Book.SetYield(coin, price, ok)
 		if s.Has(FeatureLastHeard) {

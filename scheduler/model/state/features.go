@@ -221,6 +221,7 @@ const (
 	FeatureCompletedRepricing Feature = Version17 // The leader logs when it has made all corrections of a backdating.
 	FeatureLastHeard          Feature = Version17 // The books stop counting a silent node's devices when it was last heard.
 	FeatureRegistrations      Feature = Version17 // A node records its last registration.
+	FeatureFirstYields        Feature = Version17 // The books record how much of a coin's first hour had no price.
 	FeatureWrittenSlots       Feature = Version17 // The log knows whether an agent has written an ASIC's pools.
 
 	FeatureRestorePoints Feature = Version17 // A copied checkpoint counts once the job's folder has followed it, and pauses can be turned off.
