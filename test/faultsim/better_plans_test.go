@@ -21,6 +21,24 @@ var betterPlans = map[string]func(s scenario, north *site){
 			s.submit(spec)
 		}
 	},
+	"a higher bid waits if it needs one job's memory and another job's power": func(s scenario, north *site) {
+		north.price = constant(0.3)
+		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
+		s.setPower("cap: 900W")
+		s.addLimit(capLimit, 900)
+		s.requests = newRequestDraw(1)
+		s.addNode("n1", north, "", g1.times(4)...).capacity = usualCapacity
+		for _, job := range []struct {
+			gpus   int
+			bid    workload.Rate
+			memory int64
+		}{{1, payingBid / 3, 56 << 30}, {1, payingBid / 5, 1 << 30}, {2, 2 * payingBid, 12 << 30}} {
+			s.playFor(10 * time.Second)
+			spec := trainingJob(job.gpus, job.bid)
+			spec.Name, spec.Value.Currency, spec.Run.Memory.Amount = endlessPrefix+spec.Name, "USD", job.memory
+			s.submit(spec)
+		}
+	},
 	"a coin's share of revenue leaves out an ASIC that is still on trial": func(s scenario, north *site) {
 		north.price = constant(0.3)
 		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
