@@ -39,6 +39,19 @@ var betterPlans = map[string]func(s scenario, north *site){
 			s.submit(spec)
 		}
 	},
+	"a guaranteed job waits if a borrowing one holds both its memory and its tenant's limit": func(s scenario, north *site) {
+		s.requests = newRequestDraw(1)
+		s.addNode("n1", north, "", g1.times(6)...).capacity = usualCapacity
+		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU, borrow: 3 GPU}")
+		s.guarantees["lab"], s.quotas["lab"] = 1, 4
+		for _, gpus := range []int{4, 1} {
+			s.playFor(10 * time.Second)
+			spec := trainingJob(gpus, workload.Rate(gpus*gpus)*20_000) // The borrower bids more.
+			spec.Name, spec.Tenant = endlessPrefix+spec.Name, "lab"
+			spec.Value.Currency, spec.Run.Memory.Amount = "USD", 40<<30
+			s.submit(spec)
+		}
+	},
 	"a coin's share of revenue leaves out an ASIC that is still on trial": func(s scenario, north *site) {
 		north.price = constant(0.3)
 		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
