@@ -5,6 +5,7 @@ package authority
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -49,6 +50,7 @@ type Service struct {
 	login       part.Setting[*login.Provider] // Its value is nil without a login provider.
 	guard       *identity.Guard
 	droppingKey atomic.Bool // It is set while this server is about to drop the authority's key.
+	renewing    sync.Mutex  // Two renewals at once would write the same temporary file.
 
 	namesChanged chan struct{}
 }

@@ -16,6 +16,8 @@ import (
 
 // Renew gives this server a new certificate, and a new key that signs plans.
 func (s *Service) Renew(ctx context.Context, now time.Time) error {
+	s.renewing.Lock()
+	defer s.renewing.Unlock()
 	if err := s.group.CheckClock(ctx); err != nil {
 		return err
 	}
