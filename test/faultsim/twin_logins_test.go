@@ -167,3 +167,19 @@ func TestASlowStartFailsNoTakeover(t *testing.T) {
 		expect.Equal(t, "starts, account and work", []any{m.starts, m.order().Wallet, m.hashes()}, []any{1, "practice", true})
 	}
 }
+
+func TestARenterOfTheCanaryFailsNoTrial(t *testing.T) {
+	s := newScenario(t, 1)
+	s.write(realMiners)
+	s.addNode("n1", s.north("cap: 1MW"), "", g1.times(2)...)
+	s.start()
+	s.playFor(2 * time.Minute)
+	s.write(walletAt("KAS", "another"))
+	s.run(s.now+time.Minute, func() bool { return s.state.Proofs["kas"].Trial.Phase == state.ProofCanary })
+	canary, other := s.machines()[0], s.machines()[1]
+	expect.Equal(t, "the canary", s.state.Proofs["kas"].Trial.Canary, canary.device.ID)
+	canary.rented = true
+	s.playFor(2 * time.Minute)
+	expect.Equal(t, "the trial's error", s.state.Proofs["kas"].Trial.Error, "")
+	expect.Equal(t, "the other GPU's account", other.order().Wallet, "another")
+}

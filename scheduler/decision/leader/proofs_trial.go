@@ -200,6 +200,8 @@ func (t *trial) failure(canary *state.Device, shares workload.ShareStage) string
 		return ""
 	case f != nil && f.At > t.Since && f.Refused == "" && f.Cause != workload.CauseNode:
 		return fmt.Sprintf("the miner of %s failed: %s", canary.ID, crashDetail(f))
+	case canary.Foreign != "": // Somebody else's work says nothing about the pool, and another device tries.
+		return ""
 	case !canary.Usable():
 		return fmt.Sprintf("%s failed while it tried the pool", canary.ID)
 	case shares == workload.SharesRejected:
