@@ -344,6 +344,15 @@ func (s scenario) addEndless(tenant workload.TenantName, gpus int, bid workload.
 	s.submit(spec)
 }
 
+// addWithMemory submits an endless job that requests memory.
+func (s scenario) addWithMemory(tenant workload.TenantName, gpus int, bid workload.Rate, gibibytes int64) {
+	s.playFor(10 * time.Second)
+	spec := trainingJob(gpus, bid)
+	spec.Name, spec.Tenant = endlessPrefix+spec.Name, tenant
+	spec.Value.Currency, spec.Run.Memory.Amount = "USD", gibibytes<<30
+	s.submit(spec)
+}
+
 // addElastic submits an endless job for one or two GPUs.
 func (s scenario) addElastic(tenant workload.TenantName, bid workload.Rate) {
 	s.playFor(10 * time.Second)

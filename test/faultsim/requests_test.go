@@ -149,3 +149,22 @@ func TestRetiringUnreservedRequestsStopsNoJob(t *testing.T) {
 	}
 	expect.Equal(t, "the reason of a new request", s.state.Jobs.At(asks).Reason.Code, workload.CodeNodeResources)
 }
+
+// On n2, the job would displace both miners under the hall's cap, and so lower the draw.
+func TestAGuaranteedJobGetsItsMemoryIfAFloorClosesTheOnlyNodeWithRoom(t *testing.T) {
+	s := playJudged(t, true, func(s scenario, north *site) {
+		s.requests = newRequestDraw(1)
+		s.setPower("halls: [{name: east}, {name: west, cap: 420W}]")
+		s.addLimit(capLimit, 420)
+		s.limits[len(s.limits)-1].hall = "west"
+		s.write("{kind: Calendar, name: heat, site: north, floor: {power: 2kW}}")
+		s.addLimit(floorLimit, 2000)
+		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU}")
+		s.guarantees["lab"] = 1
+		s.addNode("n1", north, "east", g2.times(2)...).capacity = usualCapacity
+		s.addNode("n2", north, "west", g1.times(2)...).capacity = usualCapacity
+		s.addWithMemory("default", 1, 40_000, 40)
+		s.addWithMemory("lab", 1, 40_000, 40)
+	})
+	expect.Equal(t, "GPUs of the guaranteed job", s.gpusOf("lab"), 1)
+}

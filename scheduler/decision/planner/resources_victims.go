@@ -46,10 +46,10 @@ func (xb *exchangeBuilder) needsVictims(m member, request startRequest) bool {
 	return rs.lacksOnlyResources(j, search)
 }
 
-// lackedPowerOrRoom reports whether a round has found no place with both. Only a solve can tell, so the search for
-// victims begins in the round after it.
+// lackedPowerOrRoom reports whether a round has found no place with both. A floor counts too, as it can close the
+// only node with room. Only a solve can tell, so the search for victims begins in the round after it.
 func lackedPowerOrRoom(code workload.Code) bool {
-	return code == workload.CodeCap || code == workload.CodeNodeResources
+	return code == workload.CodeCap || code == workload.CodeFloor || code == workload.CodeNodeResources
 }
 
 // firstOfItsSize reports whether no like job has had its search yet. Jobs that differ only in their time limits would find
