@@ -69,9 +69,10 @@ func (p *proc) seemsToLoad() bool {
 // checkUpdate judges a command that stops replicas. A service may fall below its minimum only to free GPUs that
 // the successor lacks and can take.
 func (w *world) checkUpdate(c state.ServiceScaled) {
-	hasNoNode := c.Result == state.TrialFailed && len(w.roomFor(w.state.Services[c.Service].Spec.Job)) == 0
+	svc := w.state.Services[c.Service]
+	hasNoNode := c.Result == state.TrialFailed && len(w.roomFor(svc.Spec.ReplicaSpec(svc.Revision))) == 0
 	w.seen.lackedRoom = w.seen.lackedRoom || c.MakesRoom || hasNoNode
-	if svc := w.state.Services[c.Service]; c.Result == state.TrialPassed && c.Over == svc.Index && svc.Spec.Job.Run.Command[0] == brokenProgram {
+	if c.Result == state.TrialPassed && c.Over == svc.Index && svc.Spec.Job.Run.Command[0] == brokenProgram {
 		w.fail(ruleUpdate, "revision %d of %s passes its trial, although it is broken", svc.Revision, c.Service)
 	}
 	for _, s := range w.services {
