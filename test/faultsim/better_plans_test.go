@@ -14,12 +14,8 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.requests = newRequestDraw(1)
 		s.addNode("n1", north, "", g1.times(5)...).capacity = usualCapacity
 		s.writeTarget(&target{targetSort: targetSorts[6], use: "training", bound: 4}, "")
-		for _, gpus := range []int{1, 4} {
-			s.playFor(10 * time.Second)
-			spec := trainingJob(gpus, payingBid/workload.Rate(gpus))
-			spec.Name, spec.Value.Currency, spec.Run.Memory.Amount = endlessPrefix+spec.Name, "USD", 40<<30
-			s.submit(spec)
-		}
+		s.addWithMemory("default", 1, payingBid, 40)
+		s.addWithMemory("default", 4, payingBid/4, 40)
 	},
 	"a higher bid waits if it needs one job's memory and another job's power": func(s scenario, north *site) {
 		north.price = constant(0.3)
@@ -28,29 +24,17 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.addLimit(capLimit, 900)
 		s.requests = newRequestDraw(1)
 		s.addNode("n1", north, "", g1.times(4)...).capacity = usualCapacity
-		for _, job := range []struct {
-			gpus   int
-			bid    workload.Rate
-			memory int64
-		}{{1, payingBid / 3, 56 << 30}, {1, payingBid / 5, 1 << 30}, {2, 2 * payingBid, 12 << 30}} {
-			s.playFor(10 * time.Second)
-			spec := trainingJob(job.gpus, job.bid)
-			spec.Name, spec.Value.Currency, spec.Run.Memory.Amount = endlessPrefix+spec.Name, "USD", job.memory
-			s.submit(spec)
-		}
+		s.addWithMemory("default", 1, payingBid/3, 56)
+		s.addWithMemory("default", 1, payingBid/5, 1)
+		s.addWithMemory("default", 2, 2*payingBid, 12)
 	},
 	"a guaranteed job waits if a borrowing one holds both its memory and its tenant's limit": func(s scenario, north *site) {
 		s.requests = newRequestDraw(1)
 		s.addNode("n1", north, "", g1.times(6)...).capacity = usualCapacity
 		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU, borrow: 3 GPU}")
 		s.guarantees["lab"], s.quotas["lab"] = 1, 4
-		for _, gpus := range []int{4, 1} {
-			s.playFor(10 * time.Second)
-			spec := trainingJob(gpus, workload.Rate(gpus*gpus)*20_000) // The borrower bids more.
-			spec.Name, spec.Tenant = endlessPrefix+spec.Name, "lab"
-			spec.Value.Currency, spec.Run.Memory.Amount = "USD", 40<<30
-			s.submit(spec)
-		}
+		s.addWithMemory("lab", 4, 320_000, 40)
+		s.addWithMemory("lab", 1, 20_000, 40)
 	},
 	"a coin's share of revenue leaves out an ASIC that is still on trial": func(s scenario, north *site) {
 		north.price = constant(0.3)
@@ -143,6 +127,33 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.addEndless("lab", 4, 40_000)
 		s.addNode("n3", north, "", a1)
 		s.playFor(10 * time.Minute)
+		s.addEndless("lab", 1, 2000)
+	},
+	"under a target, an elastic job takes its tenant's whole limit and leaves the guarantee unused": func(s scenario, north *site) {
+		s.addNode("n1", north, "", g2.times(2)...)
+		s.addNode("n2", north, "", g3.times(2)...)
+		s.writeTarget(&target{targetSort: targetSorts[2], use: "training", bound: 60}, "")
+		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU, borrow: 1 GPU}")
+		s.guarantees["lab"], s.quotas["lab"] = 1, 2
+		s.playFor(5 * time.Minute)
+		spec := trainingJob(1, payingBid/3)
+		spec.Name, spec.Tenant, spec.Value.Currency = endlessPrefix+spec.Name, "lab", "USD"
+		spec.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2}
+		s.submit(spec)
+		s.submit(spec) // Both arrive before the same round.
+		s.addEndless("lab", 1, 2000)
+	},
+	"a ceiling keeps a job out by filling its GPUs with miners that lose money": func(s scenario, north *site) {
+		s.addNode("n1", north, "", g3.times(2)...)
+		s.addNode("n2", north, "", a1)
+		s.writeTarget(&target{targetSort: targetSorts[2], use: "training", ceiling: true, bound: 20}, "")
+		s.write("{kind: Tenant, name: lab, guarantee: 2 GPU}")
+		s.guarantees["lab"] = 2
+		s.playFor(10 * time.Minute)
+		s.write("{kind: Calendar, name: offer, site: north, offer: {baseline: 5kW, pay: 0.5 USD/kWh}}")
+		s.addLimit(offerLimit, 0)
+		s.limits[len(s.limits)-1].baseline = 5000
+		s.playFor(time.Minute)
 		s.addEndless("lab", 1, 2000)
 	},
 }
