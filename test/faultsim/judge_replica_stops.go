@@ -77,8 +77,9 @@ func (w *world) checkReplicaStop(p *proc) {
 func (w *world) takesSuccessor(n *node, j *state.Job) bool {
 	gpus, free := j.Spec.Gang.GPUs, 0
 	for _, m := range n.machines {
-		backsOff := m.record().NotBefore > w.wall()                                    // Sluice cannot know yet that its starts would succeed again.
-		parked := m.parkedByOrder() || m.record().Reason.Code == workload.CodeOverride // The order may have ended during the round.
+		backsOff := m.record().NotBefore > w.wall() // Sluice cannot know yet that its starts would succeed again.
+		code := m.record().Reason.Code              // An order or a drain may have ended during the round.
+		parked := m.parkedByOrder() || code == workload.CodeOverride || code == workload.CodeDrain
 		if m.kind == workload.GPU && m.sound() && !backsOff && !parked && m.record().Assigned.Job == 0 {
 			free++
 		}
