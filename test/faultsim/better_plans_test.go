@@ -247,19 +247,3 @@ func TestOnlyADemandChargeStillParksAnASICToLetAJobPastACoinsShare(t *testing.T)
 		})
 	}
 }
-
-// A cap counts as full only if no option fits under it, even one that loses money.
-func TestABenchmarkThatACapStopsStillRestsAsHeld(t *testing.T) {
-	s := newScenario(t, 1)
-	s.write("{kind: Cluster, name: default, currency: USD, minDwell: 5s}")
-	s.write(realMiners)
-	m := s.addNode("n1", s.north("cap: 1MW"), "", g3).machines[0]
-	s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
-	s.start()
-	s.run(10*time.Minute, func() bool { return m.record().Work.Coin == "RVN" })
-	s.setPower("cap: 250W")
-	s.playFor(5 * time.Minute)
-	if got := m.record().Reason; got.Code != workload.CodeHeld {
-		t.Errorf("got the reason %s (%s), want HELD; if it is POWER_CAP, Sluice is repaired", got.Code, got.Sentence("USD"))
-	}
-}

@@ -115,3 +115,19 @@ func (s scenario) keepCapFor(at *site, watts float64, d time.Duration) {
 		}
 	}
 }
+
+// The cap has room for the measured coin, which loses money, but not for the next one.
+func TestATrialThatWaitsNamesTheCap(t *testing.T) {
+	s := newScenario(t, 1)
+	s.write("{kind: Cluster, name: default, currency: USD, minDwell: 5s}")
+	s.write(realMiners)
+	m := s.addNode("n1", s.north("cap: 1MW"), "", g3).machines[0]
+	s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
+	s.start()
+	s.run(10*time.Minute, func() bool { return m.record().Work.Coin == "RVN" })
+	s.setPower("cap: 250W")
+	s.playFor(5 * time.Minute)
+	if got := m.record().Reason; got.Code != workload.CodeCap {
+		t.Errorf("got the reason %s (%s), want POWER_CAP", got.Code, got.Sentence("USD"))
+	}
+}

@@ -3,6 +3,7 @@ package planner
 import (
 	"slices"
 
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -81,6 +82,9 @@ func (r *Round) whyNotMeasured(ci, trial int) workload.Reason {
 	more := cell.money.Watts - r.Board.inventory.classes[ci].idle.Watts
 	if why, priced := r.dearer(ci, more, trialLead(cell.money.Energy), waits); priced {
 		return why
+	}
+	if z, by := r.zoneWithout(ci, more); z != decide.None { // The cap may still have room for an option that loses money.
+		return r.Board.whyFull(z, by, []workload.Figure{waits})
 	}
 	return r.whyLimited(ci, trial, true, waits)
 }
