@@ -156,6 +156,23 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.playFor(time.Minute)
 		s.addEndless("lab", 1, 2000)
 	},
+	"a gang that a target keeps out holds its GPUs against an equal bid, and a low bid runs on them": func(s scenario, north *site) {
+		s.setPower("cap: 1350W")
+		s.addLimit(capLimit, 1350)
+		s.addNode("n1", north, "", g3.times(3)...)
+		s.addNode("n2", north, "", g1.times(2)...)
+		s.writeTarget(&target{targetSort: targetSorts[0], use: "coin/KAS", bound: 20}, "")
+		s.playFor(5 * time.Minute)
+		first := trainingJob(1, 3*payingBid)
+		first.Name, first.Value.Currency, first.Gang.Models = endlessPrefix+first.Name, "USD", []workload.ModelName{"g1"}
+		s.submit(first)
+		s.playFor(time.Minute)
+		for _, spec := range []workload.Spec{trainingJob(3, 300_000), trainingJob(2, 40_000)} {
+			spec.Name, spec.Value.Currency = endlessPrefix+spec.Name, "USD"
+			s.submit(spec)
+		}
+		s.addEndless("default", 2, 300_000)
+	},
 }
 
 func TestBetterPlansAreStillMissed(t *testing.T) {
