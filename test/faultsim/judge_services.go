@@ -70,7 +70,9 @@ func (p *proc) seemsToLoad() bool {
 // the successor lacks and can take.
 func (w *world) checkUpdate(c state.ServiceScaled) {
 	svc := w.state.Services[c.Service]
-	hasNoNode := c.Result == state.TrialFailed && len(w.roomFor(svc.Spec.ReplicaSpec(svc.Revision))) == 0
+	canary := svc.Spec.ReplicaSpec(svc.Revision)
+	hasPower := func(n *node) bool { return !w.lacksPower(n, float64(canary.Gang.GPUs)*n.machines[0].train) }
+	hasNoNode := c.Result == state.TrialFailed && !slices.ContainsFunc(w.roomFor(canary), hasPower)
 	w.seen.lackedRoom = w.seen.lackedRoom || c.MakesRoom || hasNoNode
 	if c.Result == state.TrialPassed && c.Over == svc.Index && svc.Spec.Job.Run.Command[0] == brokenProgram {
 		w.fail(ruleUpdate, "revision %d of %s passes its trial, although it is broken", svc.Revision, c.Service)
