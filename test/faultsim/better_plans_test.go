@@ -108,10 +108,7 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.addNode("n2", north, "", g2.times(2)...)
 		s.playFor(time.Minute)
 		s.addEndless("default", 1, payingBid/3)
-		s.playFor(10 * time.Second)
-		spec := trainingJob(2, 6*payingBid) // It preempts the job before it, which resumes on n1.
-		spec.Name, spec.Value.Currency, spec.Gang.Models = endlessPrefix+spec.Name, "USD", []workload.ModelName{"g2"}
-		s.submit(spec)
+		s.addOnModel("g2", 2, 6*payingBid) // It preempts the job before it, which resumes on n1.
 		s.addEndless("default", 3, payingBid/3)
 	},
 	"a guaranteed job waits while a borrowing one fills its tenant's limit and keeps a floor": func(s scenario, north *site) {
@@ -163,15 +160,26 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.addNode("n2", north, "", g1.times(2)...)
 		s.writeTarget(&target{targetSort: targetSorts[0], use: "coin/KAS", bound: 20}, "")
 		s.playFor(5 * time.Minute)
-		first := trainingJob(1, 3*payingBid)
-		first.Name, first.Value.Currency, first.Gang.Models = endlessPrefix+first.Name, "USD", []workload.ModelName{"g1"}
-		s.submit(first)
+		s.addOnModel("g1", 1, 3*payingBid)
 		s.playFor(time.Minute)
 		for _, spec := range []workload.Spec{trainingJob(3, 300_000), trainingJob(2, 40_000)} {
 			spec.Name, spec.Value.Currency = endlessPrefix+spec.Name, "USD"
 			s.submit(spec)
 		}
 		s.addEndless("default", 2, 300_000)
+	},
+	"a coin's share leaves out the miners that still avoid its pool, and then stops no job": func(s scenario, north *site) {
+		s.addNode("n1", north, "", g1.times(2)...)
+		s.addNode("n2", north, "", g2)
+		s.addOnModel("g2", 1, payingBid)
+		s.playFor(3 * time.Minute)
+		s.pools["kas"].mute = true
+		for range 5 {
+			s.note(poolFault)
+			s.playFor(time.Minute)
+		}
+		s.pools["kas"].mute = false
+		s.writeTarget(&target{targetSort: targetSorts[1], use: "coin/KAS", bound: 60}, "")
 	},
 }
 

@@ -353,6 +353,14 @@ func (s scenario) addWithMemory(tenant workload.TenantName, gpus int, bid worklo
 	s.submit(spec)
 }
 
+// addOnModel submits an endless job that runs on one model only.
+func (s scenario) addOnModel(model workload.ModelName, gpus int, bid workload.Rate) {
+	s.playFor(10 * time.Second)
+	spec := trainingJob(gpus, bid)
+	spec.Name, spec.Value.Currency, spec.Gang.Models = endlessPrefix+spec.Name, "USD", []workload.ModelName{model}
+	s.submit(spec)
+}
+
 // addElastic submits an endless job for one or two GPUs.
 func (s scenario) addElastic(tenant workload.TenantName, bid workload.Rate) {
 	s.playFor(10 * time.Second)
