@@ -92,3 +92,29 @@ func TestAnUpdateLendsNoEmptyNodeBesideABusyLoan(t *testing.T) {
 		s.wantLent(guest, busy)
 	}
 }
+
+// A successor preempts the gang on n2. The replica there must not move again, now that n1 is free.
+func TestAJobTakesTheNodeThatAReplicaHasLeftForIt(t *testing.T) {
+	s := served{newScenario(t, 1), &service{name: "chat", gpus: 1, memory: 40, min: 2, max: 2, demand: 1}}
+	s.requests = newRequestDraw(1)
+	s.write(realMiners)
+	s.write("{kind: Cluster, name: default, currency: USD, minDwell: 2m, maxGrace: 10s}")
+	s.write("{kind: Tenant, name: lab, guarantee: 1 GPU}")
+	north := s.north("cap: 1MW")
+	s.addNode("n1", north, "", g3).capacity = usualCapacity
+	s.addNode("n2", north, "", g1.times(2)...).capacity = usualCapacity
+	s.addNode("n3", north, "", g3).capacity = usualCapacity
+	s.services = append(s.services, s.chat)
+	s.start()
+	s.playFor(time.Minute)
+	s.apply("serve")
+	s.playFor(5 * time.Minute)
+	s.submitEndless(2, 40_000)
+	spec := trainingJob(1, 2000) // It arrives before the same round.
+	spec.Name, spec.Tenant, spec.Value.Currency, spec.Run.Memory.Amount = endlessPrefix+spec.Name, "lab", "USD", 54<<30
+	s.submit(spec)
+	s.playFor(10 * time.Minute)
+	if gpus, jobs := s.gpusOf("lab"), s.state.NextJob-1; gpus != 1 || jobs != 5 {
+		t.Errorf("got %d GPUs for the guaranteed job and %d jobs, want 1 and 5 with one successor", gpus, jobs)
+	}
+}

@@ -188,3 +188,13 @@ func TestABoundJobTakesNoPlaceThatItDoesNotRepay(t *testing.T) {
 		expect.Equal(t, "exchanges that a target has refused", w.composedOn(terms{noExchanges: true}).exchanges, nil)
 	}
 }
+
+func TestAJobThatLackedMemoryStopsNobodyOnceANodeHasRoom(t *testing.T) {
+	w := nodesRunning(t, []runningWithMemory{{"n1", "1", 60}})
+	big := w.submit("big", 1, "9", memory(70))
+	w.patchJob(big, func(j *state.Job) { j.Reason = workload.Why(workload.CodeNodeResources) })
+	w.machine("n2", "north/", 4)
+	w.run()
+	w.wantOn(big, "n2")
+	w.wantOn(1, "n1")
+}

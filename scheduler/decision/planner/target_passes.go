@@ -35,6 +35,9 @@ func (r *Round) weighExchanges(solver solver) *Round {
 	if len(b.exchanges) == 0 {
 		return r
 	}
+	if plain := r.withoutNeedlessExchanges(solver); plain != r {
+		return plain
+	}
 	row := r.firstMissedRow()
 	if row == decide.None {
 		return r
@@ -53,6 +56,21 @@ func (r *Round) weighExchanges(solver solver) *Round {
 		}
 	}
 	return none
+}
+
+// withoutNeedlessExchanges returns the round without exchanges if the same jobs start and fewer stop. A job gets its
+// victims for the lack that the last round found, and room may have opened since.
+func (r *Round) withoutNeedlessExchanges(solver solver) *Round {
+	b := r.Board
+	if slices.ContainsFunc(b.exchanges, func(x exchange) bool { return !lackedPowerOrRoom(b.View.Jobs.Ref(x.job).Reason.Code) }) {
+		return r
+	}
+	t := b.terms
+	t.noExchanges = true
+	plain := solver.again(r, t)
+	losesStart := slices.ContainsFunc(r.startingJobs(), func(pos int) bool { return !plain.Places(b.offering.jobs[pos]) })
+	stopsOther := slices.ContainsFunc(plain.preempted(), func(id workload.JobID) bool { return !r.Stops(id) })
+	return r.choose(plain, forGuarantees, !losesStart && !stopsOther && len(plain.preempted()) < len(r.preempted()))
 }
 
 // withOneExchange returns terms that withhold the jobs of all other exchanges for a row. Job 0 leaves none.
