@@ -70,7 +70,10 @@ func (r *Round) withoutNeedlessExchanges(solver solver) *Round {
 	plain := solver.again(r, t)
 	losesStart := slices.ContainsFunc(r.startingJobs(), func(pos int) bool { return !plain.Places(b.offering.jobs[pos]) })
 	stopsOther := slices.ContainsFunc(plain.preempted(), func(id workload.JobID) bool { return !r.Stops(id) })
-	return r.choose(plain, forGuarantees, !losesStart && !stopsOther && len(plain.preempted()) < len(r.preempted()))
+	if losesStart || stopsOther || len(plain.preempted()) == len(r.preempted()) {
+		return r
+	}
+	return r.choose(plain, forGuarantees, true)
 }
 
 // withOneExchange returns terms that withhold the jobs of all other exchanges for a row. Job 0 leaves none.
