@@ -78,13 +78,13 @@ func whyOnTrial(c *class, o market.Option) workload.Reason {
 // known, so any price on more power keeps it from starting.
 func (r *Round) whyNotMeasured(ci, trial int) workload.Reason {
 	cell := r.Board.mining.cells[trial]
-	waits := workload.FigWaitsToMeasure.Of(string(cell.option.ID))
+	waits := []workload.Figure{workload.FigWaitsToMeasure.Of(string(cell.option.ID))}
 	more := cell.money.Watts - r.Board.inventory.classes[ci].idle.Watts
-	if why, priced := r.dearer(ci, more, trialLead(cell.money.Energy), waits); priced {
+	if why, priced := r.dearer(ci, more, trialLead(cell.money.Energy), waits...); priced {
 		return why
 	}
 	if z, by := r.zoneWithout(ci, more); z != decide.None { // The cap may still have room for an option that loses money.
-		return r.Board.whyFull(z, by, []workload.Figure{waits})
+		return r.Board.whyFull(z, by, waits)
 	}
-	return r.whyLimited(ci, trial, true, waits)
+	return r.whyRowOrHeld(ci, trial, true, waits)
 }

@@ -28,8 +28,9 @@ func (r *Round) putTargetsFirst(solver solver) *Round {
 	return r.choose(result, forGuarantees, false)
 }
 
-// weighExchanges withholds the exchanges if a missed target or floor comes closer without them. The solver weighs all
-// other starts against the rows, but takes an exchange as given. Of several, the first that does no harm alone stays.
+// weighExchanges withholds the exchanges if their jobs no longer need them, or if a missed target or floor comes closer
+// without them. The solver weighs all other starts against the rows, but takes an exchange as given. Of several, the
+// first that does no harm alone stays.
 func (r *Round) weighExchanges(solver solver) *Round {
 	b := r.Board
 	if len(b.exchanges) == 0 {
