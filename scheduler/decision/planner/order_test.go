@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -100,6 +101,9 @@ func (w *world) startInOrder(p state.Plan) int {
 			if !waits[id] || id > late.ID || waitClockOf(&early).at(w.at) < waitClockOf(&late).at(w.at) || runLeft(&early, w.at) > runLeft(&late, w.at) {
 				continue
 			}
+			if len(p.Stops) > 0 && runLeft(&early, w.at) < runLeft(&late, w.at) {
+				continue // A job must repay its victims in the time that it has left, so the longer one has the higher rank.
+			}
 			passes = 1
 			x, y := early.Spec, late.Spec
 			if x.Tenant == y.Tenant && x.Value.Priority == y.Value.Priority && x.Gang.GPUs == y.Gang.GPUs && x.Value.Bid >= y.Value.Bid {
@@ -109,6 +113,22 @@ func (w *world) startInOrder(p state.Plan) int {
 		n += passes
 	}
 	return n
+}
+
+func TestOnlyAJobWithTimeToRepayPreempts(t *testing.T) {
+	w := newWorld(t, hashprice("0.3"))
+	w.node("n1", "north", "g1", 1)
+	w.run()
+	victim := w.submit("victim", 1, "0.10", limit(time.Hour))
+	w.run()
+	w.pass(11 * time.Minute)
+	elder := w.submit("elder", 1, "0.15", limit(10*time.Minute))
+	w.run()
+	w.wantOn(victim, "n1")
+	longer := w.submit("longer", 1, "0.15", limit(time.Hour))
+	w.run()
+	w.wantOn(longer, "n1")
+	expect.Equal(t, "the elder's phase", w.s.Jobs.At(elder).Phase, workload.Queued)
 }
 
 // A job that was too cheap beside a coin starts with the next one like it, once the
