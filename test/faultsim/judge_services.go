@@ -66,13 +66,24 @@ func (p *proc) seemsToLoad() bool {
 	return (p.hung != 0 || p.broken()) && !p.engine.monitor.Served() && p.n.w.now-p.began < workload.DefaultStartTimeout
 }
 
+// canaryLacksRoom reports whether no node can take the canary of a failed trial. A cap counts only if the canary waits
+// for power, as the judge cannot tell how much room a meter's cap leaves.
+func (w *world) canaryLacksRoom(c state.ServiceScaled) bool {
+	svc := w.state.Services[c.Service]
+	spec := svc.Spec.ReplicaSpec(svc.Revision)
+	id, _ := c.Reason.Value(workload.FigJob)
+	canary := w.state.Jobs.At(workload.JobID(id))
+	waitsForPower := canary.Phase == workload.Queued && (canary.Reason.Code == workload.CodeCap || canary.Reason.Code == workload.CodePrice)
+	return !slices.ContainsFunc(w.roomFor(spec), func(n *node) bool {
+		return !waitsForPower || !w.lacksPower(n, float64(spec.Gang.GPUs)*n.machines[0].train)
+	})
+}
+
 // checkUpdate judges a command that stops replicas. A service may fall below its minimum only to free GPUs that
 // the successor lacks and can take.
 func (w *world) checkUpdate(c state.ServiceScaled) {
 	svc := w.state.Services[c.Service]
-	canary := svc.Spec.ReplicaSpec(svc.Revision)
-	hasPower := func(n *node) bool { return !w.lacksPower(n, float64(canary.Gang.GPUs)*n.machines[0].train) }
-	hasNoNode := c.Result == state.TrialFailed && !slices.ContainsFunc(w.roomFor(canary), hasPower)
+	hasNoNode := c.Result == state.TrialFailed && w.canaryLacksRoom(c)
 	w.seen.lackedRoom = w.seen.lackedRoom || c.MakesRoom || hasNoNode
 	if c.Result == state.TrialPassed && c.Over == svc.Index && svc.Spec.Job.Run.Command[0] == brokenProgram {
 		w.fail(ruleUpdate, "revision %d of %s passes its trial, although it is broken", svc.Revision, c.Service)
