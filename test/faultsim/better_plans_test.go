@@ -48,9 +48,8 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.write("{kind: Tenant, name: lab, guarantee: 3 GPU, borrow: 2 GPU}")
 		s.guarantees["lab"] = 3
 		s.addEndless("lab", 1, 0)
-		spec := trainingJob(1, 0)
-		spec.Name, spec.Tenant = endlessPrefix+spec.Name, "lab"
-		spec.Value = workload.Value{Currency: "USD", Priority: workload.Low}
+		spec := endlessJobOf("lab", 1, 0)
+		spec.Value.Priority = workload.Low
 		s.submit(spec)
 		s.addEndless("lab", 2, 0)
 	},
@@ -133,8 +132,7 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU, borrow: 1 GPU}")
 		s.guarantees["lab"], s.quotas["lab"] = 1, 2
 		s.playFor(5 * time.Minute)
-		spec := trainingJob(1, payingBid/3)
-		spec.Name, spec.Tenant, spec.Value.Currency = endlessPrefix+spec.Name, "lab", "USD"
+		spec := endlessJobOf("lab", 1, payingBid/3)
 		spec.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2}
 		s.submit(spec)
 		s.submit(spec) // Both arrive before the same round.
@@ -162,10 +160,8 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.playFor(5 * time.Minute)
 		s.addOnModel("g1", 1, 3*payingBid)
 		s.playFor(time.Minute)
-		for _, spec := range []workload.Spec{trainingJob(3, 300_000), trainingJob(2, 40_000)} {
-			spec.Name, spec.Value.Currency = endlessPrefix+spec.Name, "USD"
-			s.submit(spec)
-		}
+		s.submit(endlessJobOf("", 3, 300_000))
+		s.submit(endlessJobOf("", 2, 40_000))
 		s.addEndless("default", 2, 300_000)
 	},
 	"a coin's share leaves out the miners that still avoid its pool, and then stops no job": func(s scenario, north *site) {

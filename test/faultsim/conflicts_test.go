@@ -129,8 +129,7 @@ var conflicts = map[string]func(s scenario, north *site){
 		n := s.addNode("n1", north, "", g1.times(2)...)
 		n.capacity = usualCapacity
 		submit := func(gpus int, bid workload.Rate) {
-			spec := trainingJob(gpus, bid)
-			spec.Name, spec.Value.Currency = endlessPrefix+spec.Name, "USD"
+			spec := endlessJobOf("", gpus, bid)
 			spec.Run.Memory.Amount = 40 << 30
 			spec.Checkpoint.Grace = time.Second
 			s.submit(spec)
@@ -336,38 +335,44 @@ func (s scenario) addGuaranteedJob(north *site) {
 	s.addEndless("lab", 1, payingBid)
 }
 
-func (s scenario) addEndless(tenant workload.TenantName, gpus int, bid workload.Rate) {
-	s.playFor(10 * time.Second)
+// endlessJobOf returns a tenant's job that runs until it is stopped.
+func endlessJobOf(tenant workload.TenantName, gpus int, bid workload.Rate) workload.Spec {
 	spec := trainingJob(gpus, bid)
-	spec.Name, spec.Tenant = endlessPrefix+spec.Name, tenant
-	spec.Value.Currency, spec.Checkpoint.Grace = "USD", 2*gridNotice
+	spec.Name, spec.Tenant, spec.Value.Currency = endlessPrefix+spec.Name, tenant, "USD"
+	return spec
+}
+
+// submitLater submits a job some rounds after the previous one.
+func (s scenario) submitLater(spec workload.Spec) {
+	s.playFor(10 * time.Second)
 	s.submit(spec)
+}
+
+func (s scenario) addEndless(tenant workload.TenantName, gpus int, bid workload.Rate) {
+	spec := endlessJobOf(tenant, gpus, bid)
+	spec.Checkpoint.Grace = 2 * gridNotice
+	s.submitLater(spec)
 }
 
 // addWithMemory submits an endless job that requests memory.
 func (s scenario) addWithMemory(tenant workload.TenantName, gpus int, bid workload.Rate, gibibytes int64) {
-	s.playFor(10 * time.Second)
-	spec := trainingJob(gpus, bid)
-	spec.Name, spec.Tenant = endlessPrefix+spec.Name, tenant
-	spec.Value.Currency, spec.Run.Memory.Amount = "USD", gibibytes<<30
-	s.submit(spec)
+	spec := endlessJobOf(tenant, gpus, bid)
+	spec.Run.Memory.Amount = gibibytes << 30
+	s.submitLater(spec)
 }
 
 // addOnModel submits an endless job that runs on one model only.
 func (s scenario) addOnModel(model workload.ModelName, gpus int, bid workload.Rate) {
-	s.playFor(10 * time.Second)
-	spec := trainingJob(gpus, bid)
-	spec.Name, spec.Value.Currency, spec.Gang.Models = endlessPrefix+spec.Name, "USD", []workload.ModelName{model}
-	s.submit(spec)
+	spec := endlessJobOf("", gpus, bid)
+	spec.Gang.Models = []workload.ModelName{model}
+	s.submitLater(spec)
 }
 
 // addElastic submits an endless job for one or two GPUs.
 func (s scenario) addElastic(tenant workload.TenantName, bid workload.Rate) {
-	s.playFor(10 * time.Second)
-	spec := trainingJob(1, bid)
-	spec.Name, spec.Tenant, spec.Value.Currency = endlessPrefix+spec.Name, tenant, "USD"
+	spec := endlessJobOf(tenant, 1, bid)
 	spec.Gang.Elastic = &workload.Elastic{Min: 1, Max: 2}
-	s.submit(spec)
+	s.submitLater(spec)
 }
 
 // playJudged plays a set-up under all judges until its plan stands.

@@ -110,8 +110,8 @@ func TestAJobTakesTheNodeThatAReplicaHasLeftForIt(t *testing.T) {
 	s.apply("serve")
 	s.playFor(5 * time.Minute)
 	s.submitEndless(2, 40_000)
-	spec := trainingJob(1, 2000) // It arrives before the same round.
-	spec.Name, spec.Tenant, spec.Value.Currency, spec.Run.Memory.Amount = endlessPrefix+spec.Name, "lab", "USD", 54<<30
+	spec := endlessJobOf("lab", 1, 2000) // It arrives before the same round.
+	spec.Run.Memory.Amount = 54 << 30
 	s.submit(spec)
 	s.playFor(10 * time.Minute)
 	if gpus, jobs := s.gpusOf("lab"), s.state.NextJob-1; gpus != 1 || jobs != 5 {
