@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/test/expect"
 )
 
@@ -40,4 +41,38 @@ func TestAFencedNodeFreesItsPowerWhenItsPlanHasExpired(t *testing.T) {
 	s.leapTo(s.wall().Add(24 * time.Hour))
 	s.playFor(5 * time.Minute)
 	expect.Equal(t, "miners a day later", s.miners(), 1)
+}
+
+// waitingUnderCap has two nodes under a cap for one miner. The miner of n1 waits for the ramp.
+func waitingUnderCap(t *testing.T) (s scenario, waiting *node) {
+	s = newScenario(t, 1)
+	site := s.north("cap: 350W, ramp: 100W/min")
+	waiting = s.addNode("n1", site, "", g1.simulated())
+	s.addNode("n2", site, "", g1.simulated())
+	s.start()
+	s.playUntilTrue("n1 waits for the ramp", waiting.machines[0].waitsForRamp)
+	return s, waiting
+}
+
+func (s scenario) park(n *node) {
+	s.order("off", &config.Override{Use: config.OverridePark, Scope: &config.Scope{Node: n.id}, Reason: "a test"})
+}
+
+func TestASilentNodeKeepsThePowerOfAMinerThatWaitedForTheRamp(t *testing.T) {
+	s, silent := waitingUnderCap(t)
+	silent.isolate(time.Hour)
+	s.park(silent)
+	s.playFor(15 * time.Minute)
+	expect.Equal(t, "the silent node mines", silent.machines[0].busy(), true)
+	expect.Equal(t, "miners", s.miners(), 1)
+}
+
+func TestANodeThatHasHeardOfAStopKeepsNoPowerWhenItFallsSilent(t *testing.T) {
+	s, silent := waitingUnderCap(t)
+	s.park(silent)
+	s.playFor(5 * time.Second)
+	silent.isolate(time.Hour)
+	s.playFor(15 * time.Minute)
+	expect.Equal(t, "the silent node mines", silent.machines[0].busy(), false)
+	expect.Equal(t, "miners", s.miners(), 1)
 }

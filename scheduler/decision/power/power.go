@@ -106,7 +106,7 @@ func Disobedient(d *state.Device, rating state.Rating, now workload.Instant) int
 	return max(rating.Disobedient(), storedWatts(d, now))
 }
 
-// storedWatts returns what a device of a fenced node may draw before the node hears a leader. A miner on the node
+// storedWatts returns what a device of a fenced or silent node may draw before the node hears a leader. A miner on the node
 // starts again at its boot, until the stored plan expires. An ASIC on the network may never have stopped.
 func storedWatts(d *state.Device, now workload.Instant) int64 {
 	expired := d.Local() && now > d.AssignedAt.Add(workload.DefaultMiningLease)

@@ -462,6 +462,9 @@ func (s *State) move(d Device, m Move, plan uint64) {
 	use := m.Use
 	d.SkipsDwell = use.Kind == workload.Mining && (d.AwaitsTakeover() || d.Watched()) && s.Has(FeatureRetries)
 	s.supersede(&d)
+	if d.Assigned.Kind == workload.Mining && d.Use.Kind == workload.Draining && s.Has(FeatureStoredOrders) {
+		d.StoredWatts = max(d.StoredWatts, d.Work.Watts) // The miner has yet to start, as under a ramp.
+	}
 	if use.Kind == workload.Mining && s.Has(FeatureReorders) {
 		d.recordNewOrder()
 	}

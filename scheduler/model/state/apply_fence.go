@@ -56,7 +56,7 @@ func (s *State) applyFence(c NodeFenced, by string) Result {
 	for _, id := range node.Devices {
 		d := s.Devices.At(id) // anew: the end of a gang has parked others of its devices
 		if s.Has(FeatureStoredOrders) {
-			d.StoredWatts = d.orderedMiningWatts()
+			d.StoredWatts = max(d.StoredWatts, d.orderedMiningWatts())
 		}
 		d.Busy, d.Pid, d.Leaving = false, 0, 0
 		s.order(d, workload.Use{Kind: workload.Parked}, Work{}, why, 0)

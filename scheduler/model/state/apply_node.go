@@ -270,6 +270,9 @@ func (s *State) applyEvent(d Device, e WorkloadEvent) {
 		return // no such order was ever given
 	}
 	current := e.Epoch == d.Epoch
+	if current {
+		d.StoredWatts = 0
+	}
 	switch {
 	case e.Kind == EventFreed:
 		if !current || d.working() {

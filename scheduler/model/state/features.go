@@ -179,7 +179,7 @@ const (
 
 	FeatureMetDependencies Feature = Version17 // An update of a queued job does not reopen a dependency that was met.
 
-	FeatureStoredOrders Feature = Version17 // A fence records the draw of the mining orders that the node has stored.
+	FeatureStoredOrders Feature = Version17 // A device records the draw of withdrawn mining orders that its node may have stored.
 
 	FeatureCopyRewrites Feature = Version17 // A server rewrites a job's copies without the files that a user has deleted.
 

@@ -256,8 +256,8 @@ type Device struct {
 	Gaps []Gap `json:"gaps,omitempty"`
 	// Superseded is the earlier order that the device still works on.
 	Superseded *Grant `json:"superseded,omitempty"`
-	// StoredWatts is the draw of the mining order that a fence withdrew. The plan on the node's disk still holds that
-	// order, and the node follows it if it boots without a leader.
+	// StoredWatts is the highest draw of the mining orders that a fence withdrew, or that were replaced before they began.
+	// Until the node reports on the present order, its stored plan may still start such a miner.
 	StoredWatts int64 `json:"stored_watts,omitempty"`
 	// NewBoard is set for an ASIC whose control board was replaced.
 	NewBoard *NewBoard `json:"new_board,omitempty"`

@@ -36,6 +36,7 @@ func (s *State) parkDeparted(n Node) {
 		}
 		d := s.Devices.At(id)
 		d.Busy, d.Pid, d.Superseded, d.Defies = false, 0, nil, workload.Defiance{}
+		d.StoredWatts = 0
 		s.put(d)
 	}
 }
