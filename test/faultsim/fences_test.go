@@ -1,10 +1,12 @@
 package faultsim
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
 )
 
@@ -75,4 +77,28 @@ func TestANodeThatHasHeardOfAStopKeepsNoPowerWhenItFallsSilent(t *testing.T) {
 	s.playFor(15 * time.Minute)
 	expect.Equal(t, "the silent node mines", silent.machines[0].busy(), false)
 	expect.Equal(t, "miners", s.miners(), 1)
+}
+
+// The GPUs have no profile. A job draws 320 W on them, and a miner 220 W.
+func TestAJobThatASilentNodeHasNotStoppedKeepsItsWholeDraw(t *testing.T) {
+	s := newScenario(t, 1)
+	s.write(realMiners)
+	site := s.north("cap: 1MW")
+	s.addNode("n1", site, "", g3)
+	s.addNode("n2", site, "", g3)
+	s.start()
+	s.playFor(20 * time.Minute)
+	spec, job := endlessJobOf("default", 1, payingBid), s.state.NextJob
+	spec.Limits.Lease = time.Hour
+	s.submit(spec)
+	s.playFor(3 * time.Minute)
+	s.setPower("cap: 525W")
+	s.playFor(time.Minute)
+	trainer := s.machines()[slices.IndexFunc(s.machines(), (*machine).trains)]
+	trainer.n.isolate(time.Hour)
+	s.playFor(time.Minute)
+	s.do(state.Command{Cancel: &state.JobCancelled{Job: job}})
+	s.playFor(20 * time.Minute)
+	expect.Equal(t, "the silent node trains", trainer.trains(), true)
+	expect.Equal(t, "miners", s.miners(), 0)
 }

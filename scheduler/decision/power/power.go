@@ -103,7 +103,11 @@ func Disobedient(d *state.Device, rating state.Rating, now workload.Instant) int
 	if d.Use.Kind == workload.Offline && now-d.Since > UnlistedFor {
 		return 0
 	}
-	return max(rating.Disobedient(), storedWatts(d, now))
+	watts := max(rating.Disobedient(), storedWatts(d, now))
+	if d.Unstopped() { // A job may draw more than any miner of its GPU.
+		watts = max(watts, supersededWatts(d))
+	}
+	return watts
 }
 
 // storedWatts returns what a device of a fenced or silent node may draw before the node hears a leader. A miner on the node
