@@ -1,6 +1,7 @@
 package faultsim
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -63,4 +65,21 @@ func TestAnHourWithoutServers(t *testing.T) {
 			t.Errorf("got the lines %+v, want no unknown time", h.Lines)
 		}
 	}
+}
+
+func TestNoMinerTakesTheWattsOfAJobThatExceededACurtailment(t *testing.T) {
+	s := newScenario(t, 1)
+	north := s.north("cap: 1MW")
+	s.addNode("n1", north, "", g1.simulated().times(2)...)
+	call := span{5 * time.Minute, time.Hour}
+	s.write(fmt.Sprintf("{kind: Calendar, name: call, site: north, reduce: {to: 100W}, window: {hours: %q}}", s.hoursOf(call)))
+	s.start()
+	spec := endlessJobOf("default", 1, payingBid)
+	spec.Limits.Lease = 5 * time.Minute
+	s.submitLater(spec)
+	s.playFor(2 * time.Minute)
+	expect.Equal(t, "jobs' GPUs and miners before the call", []int{s.gpusOf("default"), s.miners()}, []int{1, 1})
+	s.lose()
+	s.playFor(15 * time.Minute)
+	expect.Equal(t, "miners after the job's lease", s.miners(), 0)
 }

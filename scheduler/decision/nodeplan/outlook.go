@@ -107,11 +107,9 @@ func (o outlookView) bansOn(site workload.SiteName, as []workload.Assignment) []
 // as long as every node keeps its own: what cannot give way and what idles is
 // taken out of a cap first, the rest is shared in proportion.
 func (o outlookView) caps(node state.Node, as []workload.Assignment) []workload.Cap {
-	var train, replicas, mine workload.BoardWatts
+	var train, mine workload.BoardWatts
 	for _, a := range as {
 		switch {
-		case a.Train != nil && a.Train.Spec.Replica != nil:
-			replicas += a.Train.Watts
 		case a.Train != nil:
 			train += a.Train.Watts
 		case a.Mine != nil:
@@ -122,9 +120,9 @@ func (o outlookView) caps(node state.Node, as []workload.Assignment) []workload.
 	}
 	var out []workload.Cap
 	for _, s := range o.sharesOf(node) {
-		watts := train
-		if s.part > 0 { // Otherwise a replica may have a curfew, and no miner may take its place.
-			watts += replicas + mine.Share(s.part, workload.Down)
+		var watts workload.BoardWatts
+		if s.part > 0 { // Otherwise the jobs may exceed the cap, and no miner may take the place of one that ends.
+			watts = train + mine.Share(s.part, workload.Down)
 		}
 		out = append(out, workload.Cap{Window: s.Window, Watts: watts})
 	}

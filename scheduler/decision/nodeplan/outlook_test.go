@@ -212,7 +212,8 @@ func TestWhatANodeMayDrawInACall(t *testing.T) {
 		want   []int64
 	}{
 		"all just fits":           {820, func() {}, "n1", nil},
-		"a job never yields":      {0, func() {}, "n2", []int64{600}},
+		"a job with room":         {740, func() {}, "n2", []int64{600}},
+		"a job without":           {0, func() {}, "n2", []int64{0}},
 		"a replica with room":     {740, serve, "n2", []int64{600}},
 		"a replica without":       {0, serve, "n2", []int64{0}},
 		"an ASIC as found yields": {890, func() { leaveAsFound(v) }, "n1", []int64{250}},
