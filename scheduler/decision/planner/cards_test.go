@@ -103,3 +103,17 @@ func TestAGangThatOutbidsOnlyItsOwnCardsKeepsThem(t *testing.T) {
 	w.wantPhase(workload.Active, id)
 	expect.Equal(t, "attempts", len(w.s.Jobs.At(id).Attempts), 1)
 }
+
+// The job takes the two cards that rest. By their model's figures, they would earn more by mining.
+func TestAJobOnPoorCardsStopsForItsPriceOnlyOnce(t *testing.T) {
+	w := unequalCards(t)
+	id := w.submit("j", 2, "0.025", savesOften)
+	for range 8 {
+		w.run()
+		w.pass(20 * time.Minute)
+	}
+	w.wantPhase(workload.Active, id)
+	if got := w.causes(id); len(got) > 1 {
+		t.Errorf("got the stops %v, want at most one", got)
+	}
+}

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"testing"
+	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/expect"
@@ -55,4 +56,17 @@ func TestAPreemptedJobResumesWithinAGuaranteeThatAnotherWouldInherit(t *testing.
 		w.run()
 		expect.Equal(t, "width", len(w.current(id).Devices), want)
 	}
+}
+
+// At a width of two, the job would lose its cover, and stop for its price again.
+func TestAJobThatStoppedForItsPriceResumesWithinItsGuarantee(t *testing.T) {
+	w := worldOfG1(t, 3, tenant("lab", 1, 1), northHaving("power: {cap: 660W}"), hashprice("1.3"))
+	w.run()
+	id := w.submit("job", 1, "0.06", of("lab"), stretching(1, 2), savesOften)
+	for range 8 {
+		w.run()
+		w.pass(20 * time.Minute)
+	}
+	w.wantPhase(workload.Active, id)
+	expect.Equal(t, "width", len(w.current(id).Devices), 1)
 }
