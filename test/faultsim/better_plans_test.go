@@ -36,6 +36,25 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.addWithMemory("lab", 4, 320_000, 40)
 		s.addWithMemory("lab", 1, 20_000, 40)
 	},
+	"a higher bid waits if a lower one holds both its memory and its tenant's limit": func(s scenario, north *site) {
+		s.requests = newRequestDraw(1)
+		s.addNode("n1", north, "", g1.times(3)...).capacity = usualCapacity
+		s.write("{kind: Tenant, name: lab, guarantee: 0 GPU, borrow: 1 GPU}")
+		s.quotas["lab"] = 1
+		s.addWithMemory("lab", 1, 40_000, 40)
+		s.playFor(10 * time.Second)
+		s.addWithMemory("lab", 1, 300_000, 33)
+	},
+	"a gang that meets a target keeps a guarantee from an elastic job": func(s scenario, north *site) {
+		s.addNode("n1", north, "", g1.times(4)...)
+		s.writeTarget(&target{targetSort: targetSorts[7], use: "training", bound: 400}, "")
+		s.write("{kind: Tenant, name: lab, guarantee: 1 GPU, borrow: 3 GPU}")
+		s.guarantees["lab"], s.quotas["lab"] = 1, 4
+		s.addEndless("lab", 4, 300_000)
+		s.playFor(10 * time.Second)
+		s.addElastic("lab", 300_000)
+		s.addEndless("lab", 1, 2000)
+	},
 	"a coin's share of revenue leaves out an ASIC that is still on trial": func(s scenario, north *site) {
 		north.price = constant(0.3)
 		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
