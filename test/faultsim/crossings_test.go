@@ -173,6 +173,16 @@ func TestAMonthlyFloorLetsNoJobStartThatItMustStop(t *testing.T) {
 	}
 }
 
+// The bid beats what the weak card mines, but not what its model does.
+func TestACheapJobKeepsAWeakCard(t *testing.T) {
+	s := playUntilItStands(t, true, func(s scenario, north *site) {
+		s.addNode("n1", north, "", g1.times(4)...).machines[3].weak = true
+		s.playFor(20 * time.Minute)
+		s.addEndless(workload.DefaultTenant, 1, 25_000)
+	})
+	s.wantFirstAttemptAfter(time.Minute)
+}
+
 func (s scenario) wantFirstAttemptAfter(d time.Duration) {
 	s.t.Helper()
 	s.playFor(d)

@@ -174,6 +174,8 @@ type terms struct {
 	capCuts map[zoneKey]int64
 	// measured counts jobs by their measured draw where that exceeds the profile.
 	measured bool
+	// marginal holds the running jobs whose GPUs count by their own figures; see marginal.go.
+	marginal map[workload.JobID]bool
 
 	rule      Rule
 	forecasts map[workload.SiteName]siteForecast // Nil means not computed yet; see site_forecast.go.

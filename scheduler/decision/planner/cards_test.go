@@ -105,7 +105,7 @@ func TestAGangThatOutbidsOnlyItsOwnCardsKeepsThem(t *testing.T) {
 }
 
 // The job takes the two cards that rest. By their model's figures, they would earn more by mining.
-func TestAJobOnPoorCardsStopsForItsPriceOnlyOnce(t *testing.T) {
+func TestAJobOnPoorCardsDoesNotStopForTheirModelsFigures(t *testing.T) {
 	w := unequalCards(t)
 	id := w.submit("j", 2, "0.025", savesOften)
 	for range 8 {
@@ -113,7 +113,31 @@ func TestAJobOnPoorCardsStopsForItsPriceOnlyOnce(t *testing.T) {
 		w.pass(20 * time.Minute)
 	}
 	w.wantPhase(workload.Active, id)
-	if got := w.causes(id); len(got) > 1 {
-		t.Errorf("got the stops %v, want at most one", got)
+	if got := w.causes(id); len(got) > 0 {
+		t.Errorf("got the stops %v, want none", got)
+	}
+}
+
+func TestAJobOnPoorCardsStopsWhenTheirOwnFiguresOutbidIt(t *testing.T) {
+	w := unequalCards(t)
+	id := w.submit("j", 2, "0.025", savesOften)
+	w.run()
+	w.pass(time.Hour)
+	for _, slot := range []int{2, 3} {
+		own := state.ReadingList{Device: workload.NewDeviceID("n", slot), Readings: w.s.Devices.At("n/0").Readings}
+		w.do(state.Command{Readings: &state.ReadingsChanged{Lists: []state.ReadingList{own}}})
+	}
+	w.run()
+	expect.Equal(t, "stops", w.causes(id), []state.StopCause{state.StopPrice})
+}
+
+func TestOnlyAMarginalJobsCardsCountByTheirOwnFigures(t *testing.T) {
+	for bid, classes := range map[string]int{"0.025": 4, "1": 3} {
+		w := unequalCards(t)
+		w.submit("j", 2, bid, savesOften)
+		w.run()
+		w.pass(20 * time.Minute)
+		round, _ := w.composed().Decide(nil, decide.Budget{})
+		expect.Equal(t, "classes at a bid of "+bid, len(round.Board.inventory.classes), classes)
 	}
 }

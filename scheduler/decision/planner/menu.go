@@ -144,17 +144,9 @@ func (b *base) hasOwnFigures(d *state.Device) bool {
 }
 
 // usesOwnFigures reports whether the round values a device by its own figures. A GPU in a job counts by its model's,
-// so that a busy hall has few classes. That ends with the job's first stop for price, as the own figures have then
-// restarted it, and the model's would stop it again.
+// so that a busy hall has few classes, unless the job is marginal.
 func (b *base) usesOwnFigures(d *state.Device) bool {
-	if !b.hasOwnFigures(d) {
-		return false
-	}
-	if d.Assigned.Kind != workload.Training {
-		return true
-	}
-	j := b.View.Jobs.Ref(d.Assigned.Job)
-	return j != nil && slices.ContainsFunc(j.Attempts, func(a state.Attempt) bool { return a.StopCause() == state.StopPrice })
+	return b.hasOwnFigures(d) && (d.Assigned.Kind != workload.Training || b.inMarginalJob(d))
 }
 
 // standsForModel reports whether a tuned card's figures serve for its model. A model whose cards are all tuned

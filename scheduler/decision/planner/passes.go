@@ -42,6 +42,9 @@ const maxWithholds = 6
 // than this, as checks and passes change the terms.
 func (b *Board) Decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm) {
 	r := solver{stages: passes, budget: budget}.decide(b, w)
+	if victims := b.stopsByModel(r); len(victims) > 0 {
+		return b.withOwnFigures(victims).Decide(w, budget)
+	}
 	return r, r.warm
 }
 

@@ -70,7 +70,8 @@ func (b *base) isVolatile(d *state.Device) bool {
 	found := d.AwaitsTakeover()           // See whyAsFound.
 	lowered := d.KeepsPools(b.Policy.Set) // Its control depends on its node's agent.
 	kept := b.minimums.keptFor[d.ID] != 0
-	return found || lowered || closed || kept || fails || disobeys || sleepsForOthers(d) || d.Foreign != "" || d.Leaving != 0
+	return found || lowered || closed || kept || fails || disobeys || sleepsForOthers(d) || d.Foreign != "" || d.Leaving != 0 ||
+		b.inMarginalJob(d)
 }
 
 // staleDevices lists the positions of the devices that a round must examine, ascending.
@@ -95,6 +96,12 @@ func (b *base) staleDevices(last *Board) []int {
 	}
 	for id := range b.minimums.keptFor { // The list is sorted below.
 		stale = append(stale, b.position[id])
+	}
+	for id := range b.terms.marginal { // The list is sorted below.
+		_, a, _ := b.attempt(id)
+		for _, device := range a.Devices {
+			stale = append(stale, b.position[device])
+		}
 	}
 	slices.Sort(stale)
 	return slices.Compact(stale)
