@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -196,6 +197,35 @@ var betterPlans = map[string]func(s scenario, north *site){
 		s.pools["kas"].mute = false
 		s.writeTarget(&target{targetSort: targetSorts[1], use: "coin/KAS", bound: 60}, "")
 	},
+	"behind a high bid that a cap keeps out, lower bids do not get the miners' power": func(s scenario, north *site) {
+		s.setPower("cap: 1820W")
+		s.addLimit(capLimit, 1820)
+		s.addNode("n1", north, "", g3.times(3)...)
+		s.addNode("n2", north, "", g3.times(3)...)
+		s.addNode("n3", north, "", g1)
+		s.addNode("n4", north, "", g3.times(3)...)
+		s.playFor(5 * time.Minute)
+		s.addOnModel("g3", 3, 3*payingBid)
+		s.addOnModel("g3", 3, 3*payingBid)
+		s.playFor(time.Minute)
+		spec := endlessJobOf("", 1, 300_000)
+		spec.Gang.Elastic = &workload.Elastic{Min: 1, Max: 4}
+		s.submit(spec)
+		s.addEndless("default", 1, 300_000)
+	},
+	"a target stops no guaranteed job for a gang that needs unequal cards of one node": func(s scenario, north *site) {
+		s.addNode("n1", north, "", g1.times(4)...).machines[3].weak = true
+		s.addNode("n2", north, "", a1)
+		s.playFor(20 * time.Minute)
+		s.writeTarget(&target{targetSort: targetSorts[2], use: "training", bound: 40}, "")
+		s.write("{kind: Tenant, name: lab, guarantee: 2 GPU, borrow: 2 GPU}")
+		s.guarantees["lab"], s.quotas["lab"] = 2, 4
+		s.submitLater(endlessJobOf("lab", 1, 0))
+		for _, spec := range []workload.Spec{endlessJobOf("lab", 2, 40_000), endlessJobOf("default", 2, 0)} {
+			spec.Gang.PerNode = 2
+			s.submitLater(spec)
+		}
+	},
 }
 
 func TestBetterPlansAreStillMissed(t *testing.T) {
@@ -254,6 +284,26 @@ func TestAJobThatPaysNextToNothingStillTakesAMinersGPUForAFloorOnRevenue(t *test
 	})
 	if got := s.miners(); got != 1 {
 		t.Errorf("got %d miners, want 1; if both GPUs mine, Sluice is repaired and this test must expect that", got)
+	}
+}
+
+// The search for a share adds miners until the job no longer fits, and then keeps them.
+func TestAFloorForMiningStillKeepsAJobOutWithMinersThatLoseMoney(t *testing.T) {
+	s := playUntilItStands(t, true, func(s scenario, north *site) {
+		north.price = constant(0.3)
+		s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.3 USD/kWh}]}")
+		s.addNode("n1", north, "", g1.times(3)...)
+		s.addNode("n2", north, "", g2.times(3)...)
+		s.writeTarget(&target{targetSort: targetSorts[1], use: "mining", bound: 60}, "")
+		s.addOnModel("g1", 3, payingBid)
+	})
+	if gpus, miners := s.gpusOf("default"), s.miners(); gpus != 0 || miners != 4 {
+		t.Errorf("got %d GPUs in jobs and %d miners, want 0 and 4; if none mines, Sluice is repaired", gpus, miners)
+	}
+	s.do(state.Command{Steer: &state.JobSteered{Job: 1, Hold: true}})
+	s.playFor(time.Minute)
+	if got := s.miners(); got != 0 {
+		t.Errorf("got %d miners while the job is held, want 0", got)
 	}
 }
 
