@@ -3,6 +3,8 @@ package faultsim
 import (
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/workload"
 )
 
 // knownScenarios set up each known failure. The cluster has the site north, and no node yet.
@@ -44,5 +46,25 @@ func TestKnownFailuresStillOccur(t *testing.T) {
 				t.Error("got no violation; if Sluice is repaired, remove the entry from knownFailures and move its scenario to conflicts")
 			}
 		})
+	}
+}
+
+// A job of low priority runs on after a bid has taken its cover, and a narrower one gets the rest of the guarantee.
+func TestLowPriorityJobsWithoutBidsCanStillExceedAGuarantee(t *testing.T) {
+	s := newScenario(t, 1)
+	s.addNode("n1", s.north("cap: 1MW"), "", g1.times(4)...)
+	s.write("{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.04 USD/kWh}]}")
+	s.write("{kind: Calendar, name: heat, site: north, floor: {power: 1200W}}")
+	s.write("{kind: Tenant, name: lab, guarantee: 2 GPU, borrow: 2 GPU}")
+	s.start()
+	for _, gpus := range []int{2, 1} {
+		spec := endlessJobOf("lab", gpus, 0)
+		spec.Value.Priority = workload.Low
+		s.submitLater(spec)
+	}
+	s.addEndless("lab", 1, payingBid)
+	s.runUntil(s.now + time.Minute)
+	if s.failed == nil || s.failed.Rule != ruleNeedsBid {
+		t.Errorf("got %v, want a violation of %q; if Sluice is repaired, move the scenario to conflicts", s.failed, ruleNeedsBid)
 	}
 }
