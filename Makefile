@@ -67,10 +67,10 @@ try-packages:
 
 ##@ Check a change
 
-## check: the quick check before a merge: formatting, generated files, vet and the simulator's campaign
+## check: the quick check before a merge: formatting, generated files, vet, the mutants' patches and the simulator's campaign
 # The generators rewrite files that the compiler reads, so they finish first.
 check:
-	@failed=0; for goals in "check-format check-generated" "check-vet check-seeds"; do \
+	@failed=0; for goals in "check-format check-generated" "check-vet check-seeds check-patches"; do \
 	  $(MAKE) --no-print-directory --keep-going --jobs 2 --output-sync $$goals || failed=1; done; exit $$failed
 
 check-format:
@@ -86,6 +86,10 @@ check-vet:
 
 check-seeds:
 	@$(PRIVATE) $(GO) test -vet=off -timeout 30m $(TESTFLAGS) -run '^TestSeeds$$' ./test/faultsim
+
+# The gate's short tests skip this one, as they run without git.
+check-patches:
+	@$(PRIVATE) $(GO) test -vet=off ./test/tools/mutants
 
 ESLINT = test/tools/eslint
 ## lint: staticcheck, eslint, actionlint and shellcheck
