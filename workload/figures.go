@@ -148,6 +148,7 @@ const (
 	FigOverride          TextFigure = "override"
 	FigPlacedOn          TextFigure = "placed on"
 	FigPool              TextFigure = "pool"
+	FigProtectedBy       TextFigure = "protected by"
 	FigRampOf            TextFigure = "ramp of"
 	FigReason            TextFigure = "reason"
 	FigRule              TextFigure = "rule"

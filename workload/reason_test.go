@@ -119,6 +119,8 @@ func TestACustomersSentencesLackTheHostsCosts(t *testing.T) {
 		"The job is your own work, which goes before mining and parking.": Why(CodeJob,
 			FigPays.Of(0), energy, FigDevices.Of(4), FigUnpriced.Of(1)),
 		"A job earns the most here. Job 7 keeps running.": Why(CodeJob, job, gain),
+		"Job 7 keeps running, because it has reserved its GPUs.": Why(CodeJob,
+			job, gain, FigProtectedBy.Of("reservation")),
 		"Target ai requires this. The job pays 2.50 USD/h for each GPU.": Why(CodeTarget,
 			pays, energy, FigDevices.Of(2), FigTarget.Of("ai"), FigInsteadOf.Of("mining KAS"), FigGivesUp.Of(9000)),
 		"Target ai requires this. Job 7 keeps running.":                                         Why(CodeTarget, job, gain, FigTarget.Of("ai")),

@@ -22,6 +22,19 @@ func (b *base) protection(j *state.Job) time.Duration {
 	return min(span, b.gate.TermsOf(j).MaxProtected)
 }
 
+// protectedBy names what protects a running job beyond its dwell, or returns "".
+func (b *Board) protectedBy(e *jobEntry) string {
+	switch {
+	case b.inWindow(e.job):
+		return "reservation"
+	case b.queue.owed[e.id] && !b.terms.replicas[e.id]:
+		return "guarantee"
+	case b.Now < e.protectedUntil:
+		return "limits"
+	}
+	return ""
+}
+
 // keepGuarantees decides again if a guaranteed job stays queued, with the protected jobs of other tenants
 // open to preemption. Higher bids could take those jobs too, so a last decision opens only the ones whose
 // devices went to a guaranteed job.

@@ -457,6 +457,9 @@ func (r *Round) whyKept(job workload.JobID, gain workload.Rate) workload.Reason 
 	case target != "":
 		return workload.Why(workload.CodeTarget, append(figures, workload.FigTarget.Of(target))...)
 	case b.Problem.Jobs[pos].Protected:
+		if by := b.protectedBy(b.entryOf(job)); by != "" {
+			return workload.Why(workload.CodeJob, append(figures, workload.FigProtectedBy.Of(by))...)
+		}
 		return workload.Why(workload.CodeDwell, figures...)
 	case r.Result.Stage == decide.StageHeld:
 		return workload.Why(workload.CodeHeld, figures...)

@@ -183,6 +183,26 @@ func TestAKeptJobNamesAHeldPlanOrElseItsCostOfStopping(t *testing.T) {
 	expect.Equal(t, "in a held plan", w.round.whyKept(id, 1).Code, workload.CodeHeld)
 }
 
+func TestAKeptJobNamesWhatProtectsIt(t *testing.T) {
+	same := func(*workload.Spec) {}
+	for _, test := range []struct {
+		change func(*workload.Spec)
+		after  time.Duration
+		want   string
+	}{
+		{same, time.Minute, "Job 1 started too recently to be stopped."},
+		{of("lab"), time.Hour, "Job 1 keeps running, because its tenant's guarantee covers it."},
+		{protectedFor(2 * time.Hour), time.Hour, "Job 1 keeps running, because its `limits` protect it from preemption."},
+	} {
+		w := worldOfG1(t, 1, tenant("lab", 1, 0))
+		id := w.submit("job", 1, "1", test.change)
+		w.run()
+		w.pass(test.after)
+		w.decide()
+		expect.Equal(t, "the reason", w.round.whyKept(id, 1).Without(workload.FigGain).Sentence("USD"), test.want)
+	}
+}
+
 func TestATieBetweenMiningAndRestIsNoGain(t *testing.T) {
 	w := newWorld(t, price("0.2"), hashprice("0.864")) // 180 W cost and gross 0.036 USD/h.
 	w.node("n1", "north", "g1", 1)
