@@ -503,7 +503,11 @@ const gainCaveat = `          Yours may be far less. In this invented hall, mini
 
 func (d *cluster) printBanner(took time.Duration, url string, env map[string]string, fl fleet) {
 	out, v := d.a.Out, d.server.View()
-	fmt.Fprintf(out, "sluice dev is ready after %.1f s.  Ctrl-C ends it and leaves nothing behind.\n\n", took.Seconds())
+	afterwards := "leaves nothing behind"
+	if d.o.dir != "" {
+		afterwards = "keeps its data"
+	}
+	fmt.Fprintf(out, "sluice dev is ready after %.1f s.  Ctrl-C ends it and %s.\n\n", took.Seconds(), afterwards)
 	fmt.Fprintf(out, "  page    %s/#token=%s\n", url, d.token)
 	fmt.Fprintf(out, "  fleet   %s\n", fl.description)
 	if fl.realGPUs != "" {
