@@ -85,7 +85,8 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.servers, "servers", "", "set up this blank machine as the first of these servers")
-	f.BoolVar(&o.newAuthority, "new-authority", false, "with --servers: create a new certificate authority, if the ca directory is lost; all secrets are lost, every node must enrol again, and tokens stay valid")
+	f.BoolVar(&o.newAuthority, "new-authority", false, "with --servers: create a new certificate authority, if the ca directory is lost; "+
+		"all secrets are lost, every node must enrol again, and tokens stay valid")
 	f.BoolVar(&o.InPlace, "in-place", false, "replace the Raft log of a stopped server, and keep its datasets, code and trends")
 	f.BoolVar(&o.dryRun, "dry-run", false, "with --in-place: only show what the restore would keep and drop")
 	f.BoolVarP(&o.yes, "yes", "y", false, "skip the confirmation prompt")
